@@ -12,13 +12,13 @@ export type { AuditEntry, AuditLog } from './api/audit.ts';
 export type { AuthProvider, ConnectedClient } from './api/auth-provider.ts';
 export type { BackupStore } from './api/backups.ts';
 export type { ChangeSet, ChangesOptions, ZnodeChange } from './api/changes.ts';
-export type { EnsembleNodeOptions, NodeOptions, ThreadOptions } from './api/ensemble-node-options.ts';
+export type { EnsembleNodeOptions, ThreadOptions } from './api/ensemble-node-options.ts';
 export type { FleetOptions, SingleServerOptions } from './api/fleet-options.ts';
 export type { JoinOptions } from './api/join-options.ts';
 export type { NodeSession } from './api/kept-session.ts';
 export type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './api/members.ts';
 export type { EnsembleNode, NodeEvents, Role } from './api/node.ts';
-export type { EnsembleOptions, PortableNodeOptions } from './api/node-options.ts';
+export type { PortableNodeOptions } from './api/node-options.ts';
 export type {
   CallOptions,
   CreateMode,
@@ -37,8 +37,6 @@ export type {
   Procedure,
   ProcedureCaller,
   ProcedureResult,
-  ProcedureReturn,
-  ProcedureTree,
   SessionCall,
   Transaction,
 } from './api/procedures.ts';
@@ -46,7 +44,7 @@ export type { BytesInput, SavedSession, Session, SessionEvents, SessionOptions, 
 export type { TreeReader } from './api/tree.ts';
 export type { WatchEvent, Watcher, WatchKind, WatchOptions } from './api/watches.ts';
 export { createNode } from './assembly/create-node.ts';
-export { CreateFlag, Err, EventType, type EventTypeCode, Op, Perms } from './base/model/codes.ts';
+export { Perms } from './base/model/codes.ts';
 export { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './base/model/errors.ts';
 export type {
   Acl,
@@ -60,9 +58,8 @@ export type {
   TxnDigest,
   ZnodeRecord,
 } from './base/model/records.ts';
-export { type LongInput, makeZxid, parseZxidHex, ZXID_NONE, type Zxid } from './base/model/zxid.ts';
+export { type LongInput, makeZxid, ZXID_NONE, type Zxid } from './base/model/zxid.ts';
 export { InvariantError } from './base/util/assert.ts';
-export { type Octets, octetsFromBytes, octetsFromText, octetsToBytes, octetsToText } from './base/util/bytes.ts';
 export type { Credential } from './client/remote/options.ts';
 export { CREATOR_ALL_ACL } from './client/session/acl.ts';
 export { ProcedureError } from './client/session/procedures.ts';
@@ -71,7 +68,6 @@ export { MultiError } from './client/session/results.ts';
 export type { SaslLogin } from './io/auth/sasl-client.ts';
 export { memoryStorage } from './io/storage/memory-storage.ts';
 export { type CutOptions, type DelayRule, MemoryNetwork } from './io/transport/memory.ts';
-export * from './io/wire/deprecated-aliases.ts';
 export {
   type ArchiveOptions,
   type BackupOptions,
@@ -81,7 +77,7 @@ export {
   openAt,
   restore,
 } from './nodejs/archive.ts';
-export { type ConnectOptions, connect, connectSession } from './nodejs/connect.ts';
+export { type ConnectOptions, connect } from './nodejs/connect.ts';
 export { createEnsembleNode } from './nodejs/create-ensemble-node.ts';
 export { digestId } from './nodejs/digest.ts';
 export { type FileStorageOptions, fileStorage } from './nodejs/file-storage.ts';
@@ -121,4 +117,4 @@ export { type LineLoggerOptions, lineLogger } from './server/node/line-logger.ts
 export { OPEN_ACL, READ_ACL } from './tree/acl.ts';
 export { ZnodeData } from './tree/znode-data.ts';
 export { LogEntry } from './zab/entry.ts';
-export { type ElectionMessage, type Notification, Packet, PeerState, type QuorumMessage } from './zab/messages.ts';
+export type { ElectionMessage, QuorumMessage } from './zab/messages.ts';

@@ -75,9 +75,6 @@ export interface EnsembleNodeOptions
   readonly prometheus?: PrometheusOptions | undefined;
 }
 
-/** @deprecated Use {@link EnsembleNodeOptions}. */
-export type NodeOptions = EnsembleNodeOptions;
-
 /** Options for running the replica in a worker thread. */
 export interface ThreadOptions {
   /**

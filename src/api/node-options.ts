@@ -10,7 +10,7 @@ import type { Transport } from '../seams/transport.ts';
 import type { AuditLog } from './audit.ts';
 import type { AuthProvider } from './auth-provider.ts';
 import type { ServerSpec } from './members.ts';
-import type { Procedure, Transaction } from './procedures.ts';
+import type { Procedure } from './procedures.ts';
 
 /**
  * Options of `createNode`, which runs on any JavaScript runtime because the caller supplies transport, storage, clock
@@ -250,7 +250,7 @@ export interface PortableNodeOptions {
    *
    * @default none
    */
-  readonly procedures?: Readonly<Record<string, Procedure<Transaction>>> | undefined;
+  readonly procedures?: Readonly<Record<string, Procedure>> | undefined;
   /**
    * Whether procedures can read every znode, or only those that their caller can read. Must be the same on every
    * participant.
@@ -333,6 +333,3 @@ export interface PortableNodeOptions {
    */
   readonly readOnlyMode?: boolean | undefined;
 }
-
-/** @deprecated Use {@link PortableNodeOptions}. */
-export type EnsembleOptions = PortableNodeOptions;

@@ -1,21 +1,21 @@
 import type Long from 'long';
 import type { Id } from '../base/model/records.ts';
-import type { CallOptions, CreateOptions, DataInput, MultiOperation, MultiResult } from './operations.ts';
+import type { CallOptions, CreateOptions, DataInput, MultiResult } from './operations.ts';
 import type { TreeReader } from './tree.ts';
 
-/**
- * The tree that a procedure reads. It includes every transaction that the leader has proposed so far. The methods are
- * those of {@link TreeReader} and can read every znode. With `procedureReads: 'caller'` they throw NO_AUTH where the
- * caller's own request would be rejected.
- */
+/** The reads of a {@link Transaction}. */
 export type ProcedureTree = Pick<
   TreeReader,
   'getData' | 'exists' | 'getChildren' | 'getAcl' | 'getAllChildrenNumber' | 'walk'
 >;
 
 /**
- * The first argument of a procedure. Its reads see its own writes, which become one transaction when the procedure
- * returns. If the procedure refuses or throws, nothing is written.
+ * The first argument of a procedure. Its writes become one transaction when the procedure returns. If the procedure
+ * refuses or throws, nothing is written.
+ *
+ * Its reads are those of {@link TreeReader}. They see its own writes and every transaction that the leader has proposed,
+ * and can read every znode. With `procedureReads: 'caller'` they throw NO_AUTH where the caller's own request would be
+ * rejected.
  *
  * Writes are checked like those of the calling session. One that is rejected throws, and the call fails with that
  * error even if the procedure catches it. Missing parents are created without data, with the caller's default ACL.
@@ -50,50 +50,27 @@ export interface ProcedureCaller {
 }
 
 /**
- * What a procedure returns: the operations to apply atomically and, optionally, a result for the caller, which is
- * serialised as JSON.
+ * A function that runs on the leader for a {@link Session.call}. It writes through `tx`, and returns `{ result }` or
+ * nothing. It must be synchronous and depend only on its parameters: the transaction, the caller's `args` after a JSON
+ * round trip, and the caller.
  */
-export type ProcedureReturn =
-  | readonly MultiOperation[]
-  | { readonly operations: readonly MultiOperation[]; readonly result?: unknown };
-
-/**
- * Not part of the public API. Declares a procedure as a method, so that it can narrow the type of `args`.
- *
- * @internal
- */
-interface ProcedureForm<Tree> {
-  run(
-    tree: Tree,
-    args: unknown,
-    caller: ProcedureCaller,
-    // biome-ignore lint/suspicious/noConfusingVoidType: a function without a `return` returns `void`
-  ): Tree extends Transaction ? ProcedureReturn | { readonly result: unknown } | void : ProcedureReturn;
-}
-
-/**
- * A function that runs on the leader for a {@link Session.call}. It must be synchronous and depend only on its
- * parameters: the tree, the caller's `args` after a JSON round trip, and the caller.
- *
- * A `Procedure<Transaction>` writes through its first argument, and returns `{ result }` or nothing. A plain
- * `Procedure` only reads, and returns the operations to apply.
- */
-export type Procedure<Tree extends ProcedureTree = ProcedureTree> = ProcedureForm<Tree>['run'];
+export type Procedure = {
+  /** The signature is that of a method, so that a procedure can narrow the type of `args`. */
+  // biome-ignore lint/suspicious/noConfusingVoidType: a function without a `return` returns `void`
+  run(tx: Transaction, args: unknown, caller: ProcedureCaller): { readonly result: unknown } | void;
+}['run'];
 
 /** The outcome of a successful {@link Session.call}. */
 export interface ProcedureResult<Result = unknown> {
-  /** The result of each write of the procedure, including parents, and then of each operation that it returned. */
+  /** The result of each write of the procedure, including that of each parent. */
   readonly results: readonly MultiResult[];
   /** The procedure's own `result`, after a JSON round trip. */
   readonly result: Result;
   /**
    * The zxid of the call's transaction, which is the `czxid` of every znode that it created. It increases from call to
    * call and compares like the `token` of a hold, so it can serve as a fencing token.
-   *
-   * Every session of this library sets it. It is optional so that a mock can omit it, and it is not enumerable, so a
-   * deep comparison or a spread ignores it.
    */
-  readonly zxid?: Long;
+  readonly zxid: Long;
 }
 
 /**

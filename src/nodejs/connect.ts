@@ -1,10 +1,8 @@
-// biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
-
 import type { Session } from '../api/session.ts';
 import { detached } from '../base/util/detached.ts';
 import { MemoryAccount } from '../base/util/memory-account.ts';
 import { checkedCopy, warnIneffective } from '../base/validation/rules.ts';
-import { connectSession as uncheckedConnect } from '../client/remote/connect.ts';
+import { connectSession } from '../client/remote/connect.ts';
 import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/remote/options.ts';
 import { checkOptions } from '../client/session/call-options.ts';
 import { warnerOf } from '../client/session/logging.ts';
@@ -12,7 +10,7 @@ import { USAGES } from '../client/session/usages.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
-import { CONNECT_RULES, CONNECT_SESSION_RULES } from '../server/options/tables.ts';
+import { CONNECT_RULES } from '../server/options/tables.ts';
 import { hostMemory } from './host-memory.ts';
 import { nodeSockets } from './net/sockets.ts';
 
@@ -39,6 +37,7 @@ export interface ConnectOptions extends Omit<PortableConnectOptions, 'sockets' |
  *
  * @typeParam Procedures The type of the servers' `procedures` object, which makes {@link Session.call} type-safe.
  */
+// biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 export async function connect<Procedures = any>(
   servers: string,
   options: ConnectOptions = {},
@@ -57,17 +56,5 @@ export async function connect<Procedures = any>(
     ...rest
   } = checked;
   const account = new MemoryAccount(hostMemory());
-  return detached(() => uncheckedConnect(servers, { ...rest, sockets, clock, random }, account));
-}
-
-/**
- * Like {@link connect}, but the caller supplies sockets, clock and random numbers: for other runtimes, and for tests.
- */
-export async function connectSession<Procedures = any>(
-  servers: string,
-  options: PortableConnectOptions,
-): Promise<Session<Procedures>> {
-  checkOptions(USAGES.connect, options);
-  const checked = checkedCopy(options, CONNECT_SESSION_RULES, warnerOf(options), ['sockets', 'clock', 'random']);
-  return detached(() => uncheckedConnect(servers, checked));
+  return detached(() => connectSession(servers, { ...rest, sockets, clock, random }, account));
 }

@@ -33,72 +33,51 @@ import { searchInThread } from './thread/search-thread.ts';
 import { withDirectoryCheck } from './unused-directories.ts';
 import { membershipStore } from './zoo-cfg/stored-members.ts';
 
-// This interface is declared twice. The compiler tries the signatures of the second declaration first, and of more than
-// three signatures it reports only the last that it has tried. The first declaration therefore provides the message
-// about a wrong option. A fourth overload of a function would do that too, but would change what `Parameters` and
-// `ReturnType` give, because they read the signature that is declared last.
-export interface createEnsembleNode {
-  /**
-   * Accepts the options of any one form. The compiler reports a wrong option against this signature.
-   *
-   * @internal
-   */
-  // biome-ignore lint/style/useShorthandFunctionType: only an interface merges with the next declaration
-  <Procedures = any>(
-    // The keys that are `undefined` tell the compiler which form is meant. If several forms fit, it reports the last.
-    options:
-      | (JoinOptions & { discover?: undefined; servers?: undefined })
-      | (FleetOptions & { join?: undefined; self?: undefined; servers?: undefined })
-      | (EnsembleNodeOptions & { discover?: undefined; self?: undefined })
-      | (SingleServerOptions & Partial<Record<DiscoveredOptions | 'join' | 'self' | 'transport', undefined>>),
-  ): EnsembleNode<Procedures> | Promise<EnsembleNode<Procedures>>;
-}
-
 /**
- * Not part of the public API: use `typeof createEnsembleNode`.
+ * Creates one of a fixed list of members in this process. Most applications want the next form, a fleet. This one
+ * does nothing until `start()` is called. Throws a ZabError with code BAD_OPTIONS for an invalid option, and emits a
+ * warning for an unknown one.
  *
- * @internal
+ * In every form, the type of the `procedures` object as the type argument makes {@link Session.call} check names,
+ * arguments and results.
  */
-export interface createEnsembleNode {
-  /**
-   * Creates one of a fixed list of members in this process. Most applications want the next form, a fleet. This one
-   * does nothing until `start()` is called. Throws a ZabError with code BAD_OPTIONS for an invalid option, and emits a
-   * warning for an unknown one.
-   */
-  <Procedures = any>(options: EnsembleNodeOptions): EnsembleNode<Procedures>;
-  /**
-   * Starts one of several identical instances of an application, and resolves once it serves as a member of their
-   * ensemble. The instances find each other through `discover`, form one ensemble, and replace members that fail. The
-   * options are the same on every start. It keeps waiting while there are too few instances or there is no quorum, and
-   * logs why. Without `discover`, it starts a single server that opens no port for other servers.
-   *
-   * Rejects with BAD_OPTIONS, with ABORTED if the signal aborts, with DIRECTORY_LOCKED or PORT_UNAVAILABLE after
-   * `releaseTimeout`, and with a {@link DataError} if the data directory belongs to another server or ensemble. Unless
-   * `releaseTimeout` is set, DIRECTORY_LOCKED comes after a second if a node of this process keeps running there.
-   */
-  <Procedures = any>(options: FleetOptions | SingleServerOptions): Promise<EnsembleNode<Procedures>>;
-  /**
-   * Starts a replica that joins a running ensemble, and resolves once it is a member. Calling it again with the same
-   * options restarts that member. While no member responds it keeps waiting, and it never bootstraps an ensemble of its
-   * own. Every server needs `reconfigEnabled`.
-   *
-   * Rejects with BAD_OPTIONS, with RECONFIG_DISABLED, with ABORTED if the signal aborts, with AUTH_FAILED or a
-   * {@link TlsError} if SASL or TLS fails on every member that it contacts, and with a {@link DataError} if the data
-   * directory belongs to another ensemble.
-   */
-  <Procedures = any>(options: JoinOptions): Promise<EnsembleNode<Procedures>>;
-}
-
+export function createEnsembleNode<Procedures = any>(options: EnsembleNodeOptions): EnsembleNode<Procedures>;
 /**
- * Creates a replica in this process. Its options select the form: an instance of a fleet, a single server, one of a
- * fixed list of members, or a server that joins. With the type of the `procedures` object as the type argument,
- * {@link Session.call} checks names, arguments and results.
+ * Starts one of several identical instances of an application, and resolves once it serves as a member of their
+ * ensemble. The instances find each other through `discover`, form one ensemble, and replace members that fail. The
+ * options are the same on every start. It keeps waiting while there are too few instances or there is no quorum, and
+ * logs why. Without `discover`, it starts a single server that opens no port for other servers.
  *
- * @function
+ * Rejects with BAD_OPTIONS, with ABORTED if the signal aborts, with DIRECTORY_LOCKED or PORT_UNAVAILABLE after
+ * `releaseTimeout`, and with a {@link DataError} if the data directory belongs to another server or ensemble. Unless
+ * `releaseTimeout` is set, DIRECTORY_LOCKED comes after a second if a node of this process keeps running there.
  */
-export const createEnsembleNode = function createEnsembleNode(
-  options: AnyOptions,
-): Promise<EnsembleNode> | EnsembleNode {
+export function createEnsembleNode<Procedures = any>(
+  options: FleetOptions | SingleServerOptions,
+): Promise<EnsembleNode<Procedures>>;
+/**
+ * Starts a replica that joins a running ensemble, and resolves once it is a member. Calling it again with the same
+ * options restarts that member. While no member responds it keeps waiting, and it never bootstraps an ensemble of its
+ * own. Every server needs `reconfigEnabled`.
+ *
+ * Rejects with BAD_OPTIONS, with RECONFIG_DISABLED, with ABORTED if the signal aborts, with AUTH_FAILED or a
+ * {@link TlsError} if SASL or TLS fails on every member that it contacts, and with a {@link DataError} if the data
+ * directory belongs to another ensemble.
+ */
+export function createEnsembleNode<Procedures = any>(options: JoinOptions): Promise<EnsembleNode<Procedures>>;
+/**
+ * Accepts options whose form is known only at run time. The compiler also reports a wrong option against this
+ * signature, because it is the last.
+ */
+export function createEnsembleNode<Procedures = any>(
+  // The keys that are `undefined` tell the compiler which form is meant. If several forms fit, it reports the last.
+  options:
+    | (JoinOptions & { discover?: undefined; servers?: undefined })
+    | (FleetOptions & { join?: undefined; self?: undefined; servers?: undefined })
+    | (EnsembleNodeOptions & { discover?: undefined; self?: undefined })
+    | (SingleServerOptions & Partial<Record<DiscoveredOptions | 'join' | 'self' | 'transport', undefined>>),
+): EnsembleNode<Procedures> | Promise<EnsembleNode<Procedures>>;
+export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   // Each way to start makes a plan from the options, finds its ensemble if it has to, and ends in `buildNode`.
   return detached(() => {
     const warn = warnerOf(options);
@@ -113,7 +92,7 @@ export const createEnsembleNode = function createEnsembleNode(
         return startInFleet(options as FleetOptions, warn);
     }
   });
-} as createEnsembleNode;
+}
 
 /**
  * Has `assembly/assemble.ts` wire the node. With `thread`, its replica runs in a worker thread, created on start.

@@ -1,43 +1,25 @@
 import type { Session } from '../api/session.ts';
 import { checkedCopy } from '../base/validation/rules.ts';
 import { connectSession } from '../client/remote/connect.ts';
-import type { ConnectOptions } from '../client/remote/options.ts';
 import { LISTENER_FAILED } from '../client/session/listeners.ts';
 import { loggerOf, warnerOf } from '../client/session/logging.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { CONNECT_SESSION_RULES } from '../server/options/tables.ts';
+import type { ClientOptions, ClientProgram, SimulatedClient } from './api/client.ts';
 import { awaitable } from './awaitable.ts';
-import { LISTENERS, tell } from './journal/events.ts';
+import { tell } from './journal/events.ts';
 import type { CrashKind } from './network/network.ts';
 import type { Deed } from './probes/probe.ts';
 import { WireEvents } from './probes/wire-events.ts';
 import { tapSockets, type WireProbe } from './probes/wire-tap.ts';
-import { type ProgramTools, programTools } from './program.ts';
+import { programTools } from './program.ts';
 import type { Chance } from './time/chance.ts';
 import type { Machine } from './time/machine.ts';
 
-/** Options of a simulated client's session: those of `connect` without the simulated parts, plus the servers to use. */
-export interface ClientOptions extends Omit<ConnectOptions, 'sockets' | 'clock' | 'random'> {
-  /**
-   * Ids of the servers to connect to, or one name for them: `ensemble` has the addresses of all,
-   * and `SimNetwork.alias` adds names. @default all
-   */
-  readonly servers?: readonly number[] | string | undefined;
-  /** A prefix for all paths of the session, such as `/app`. This znode must exist. @default none */
-  readonly chroot?: string | undefined;
+/** The options with which this library's tests open a session. */
+interface TappedClientOptions extends ClientOptions {
   /** Observes what the session sends and receives. */
-  readonly wire?: WireProbe | undefined;
-}
-
-/** What a program in the process of a client can use. */
-export interface ClientProgram extends ProgramTools {
-  /** Name and id of the client. */
-  readonly name: string;
-  readonly client: number;
-  /** Ids of all servers. */
-  readonly servers: readonly number[];
-  /** Opens a session over the wire, or resumes one with the option `resume`. */
-  connect(options?: ClientOptions): Promise<Session>;
+  readonly wire?: WireProbe;
 }
 
 /** What a client needs from its simulation. */
@@ -61,16 +43,9 @@ export interface ClientSetup {
   readonly failed: (error: unknown) => void;
 }
 
-/**
- * A process that hosts no replica, on a machine of its own. It opens sessions over the simulated
- * network, as other processes of an application do.
- */
-export class SimClient {
+/** A process without a replica. */
+export class SimClient implements SimulatedClient {
   readonly name: string;
-  /**
-   * Identifies this machine in calls that take a server's id: `crash`, `restart`, `pause`,
-   * `partition`, `isolate`, `isUp`, `machine`, `network`.
-   */
   readonly id: number;
   readonly machine: Machine;
   readonly #setup: ClientSetup;
@@ -86,26 +61,17 @@ export class SimClient {
     this.restart();
   }
 
-  /**
-   * Opens a session over the wire from this process, or resumes one with the option `resume`.
-   * Rejects while the process is down.
-   */
-  connect(options?: ClientOptions): Promise<Session> {
+  connect(options?: TappedClientOptions): Promise<Session> {
     const { machine, name } = this;
     if (!machine.up) return Promise.reject(new Error(`${name} is down`));
     return awaitable({ connect: () => this.#connect(options) }, machine.kernel, machine).connect();
   }
 
-  /**
-   * Runs a program in this process: immediately if the process is up, and again after each restart. If the program
-   * throws, the simulation fails.
-   */
   spawn(program: (program: ClientProgram) => unknown): void {
     this.#programs.push(program);
     if (this.machine.up) this.#setup.inScope(() => this.#run(program));
   }
 
-  /** Kills the process, like kill -9. With `power` its machine also goes down and stops responding. */
   crash(options: { power?: boolean | undefined } = {}): void {
     const { machine } = this;
     if (!machine.up) return;
@@ -116,7 +82,6 @@ export class SimClient {
     this.#setup.did('client is killed');
   }
 
-  /** Restarts the process and its programs. Has no effect if it is up. */
   restart(): void {
     const { machine, name } = this;
     if (machine.up) return;
@@ -128,7 +93,7 @@ export class SimClient {
 
   async #run(program: (program: ClientProgram) => unknown): Promise<void> {
     const { machine, name } = this;
-    LISTENERS.get(machine.kernel)?.spawned();
+    machine.kernel.listener?.spawned();
     try {
       await program({
         name,
@@ -148,7 +113,7 @@ export class SimClient {
     chroot = '',
     wire,
     ...options
-  }: ClientOptions = {}): Promise<Session> {
+  }: TappedClientOptions = {}): Promise<Session> {
     const { machine, sockets, chance, addresses, serverAt, did } = this.#setup;
     const events = new WireEvents(did);
     const session = await connectSession(addresses(servers) + chroot, {
@@ -162,7 +127,7 @@ export class SimClient {
         loggerOf(options.logger)?.(level, message, fields);
       },
     });
-    LISTENERS.get(machine.kernel)?.connected(this.id, session.id);
+    machine.kernel.listener?.connected(this.id, session.id);
     session.on('state', (state) => {
       if (state === 'expired') events.expired();
     });

@@ -6,9 +6,6 @@ import type { ProcessParts } from './simulation-options.ts';
 import type { Machine } from './time/machine.ts';
 import { warnOnce } from './warn-once.ts';
 
-/** The store of each server that has the option `storage`. */
-export const CUSTOM_STORES = new WeakMap<Machine, CustomStore>();
-
 const NAME = 'simulation.storage()';
 
 type Opened = Parameters<Storage['open']>[1];
@@ -53,7 +50,6 @@ export class CustomStore {
           return disk();
         },
       });
-    CUSTOM_STORES.set(machine, this);
   }
 
   /** Creates the storage of a process that has just started. Its callbacks end with that process. */

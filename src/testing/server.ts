@@ -20,7 +20,8 @@ import type { Replica } from '../server/replica/replica.ts';
 import type { ReplicaLink } from '../server/thread/link.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { CustomStore } from './custom-store.ts';
-import { type Remains, SimDisk } from './disk/disk.ts';
+import { SimDisk } from './disk/disk.ts';
+import type { Remains } from './disk/disk-faults.ts';
 import { tell } from './journal/events.ts';
 import type { ProbeFanOut } from './probes/fan-out.ts';
 import type { Probe } from './probes/probe.ts';
@@ -39,9 +40,6 @@ export const DATA_DIR = '/data';
 const MAX_UNREAD = 262_144;
 /** The slices of a synchronisation with pauses: two or three small transactions. */
 const SLICE_BYTES = 500;
-
-/** The replica that each machine started last, for operations that only the admin port exposes. */
-export const REPLICAS = new WeakMap<Machine, Replica>();
 
 /** What a simulation gives to each of its servers. */
 export interface ServerSetup extends Pick<Tapped, 'idOfHost' | 'filter' | 'voteFilter'> {
@@ -81,11 +79,13 @@ export abstract class SimServer {
   node: EnsembleNode | null = null;
   /** The error that ended the last node; null if there was none. */
   error: Error | null = null;
+  /** The replica that it has started last. */
+  replica: Replica | undefined;
+  readonly customStore: CustomStore | undefined;
   protected readonly tapped: Tapped;
   protected readonly parts: ProcessParts;
   protected storage!: Storage;
   readonly #threadChance: Chance;
-  readonly #customStore: CustomStore | undefined;
   #engine: Engine | null = null;
   #boots = 0;
 
@@ -100,7 +100,7 @@ export abstract class SimServer {
     this.disk.latency = { cached: [min / 10, min], durable: [min, max] };
     this.tapped = { ...setup, id, kernel: machine.kernel, probe: this.hasThread ? probes.sides.replica : probes };
     this.parts = { id, clock: machine.clock, sockets, fs: this.disk, chance: chance.fork('parts') };
-    this.#customStore = simulation.storage && new CustomStore(machine, this.parts, simulation.storage);
+    this.customStore = simulation.storage && new CustomStore(machine, this.parts, simulation.storage);
     this.#threadChance = chance.fork('threads');
   }
 
@@ -163,7 +163,7 @@ export abstract class SimServer {
   protected createSeams(): void {
     const { preAllocSize = 65536, logSizeLimit = 65536, snapshotPause = 0 } = this.setup.simulation;
     this.storage = tapStorage(
-      this.#customStore?.start() ?? fileStorage({ dataDir: DATA_DIR, fs: this.disk, preAllocSize, logSizeLimit }),
+      this.customStore?.start() ?? fileStorage({ dataDir: DATA_DIR, fs: this.disk, preAllocSize, logSizeLimit }),
       this.tapped,
       new SlowWalk(this.machine.clock, this.setup.chance.fork('walk'), snapshotPause),
     );
@@ -197,12 +197,13 @@ export abstract class SimServer {
       tapHooks(hooks, { ...tapped, probe }, engine);
     const replica = { tap: tap(tapped.probe), slicing: this.#slicing(), services: replicaServices };
     const open = (): ReplicaLink =>
-      openThread(this.#threadDelay(clock), (link) =>
-        REPLICAS.set(
-          machine,
-          assembleReplicaThread(resolveOptions(options, form), { ...replica, link, maxUnread: MAX_UNREAD }),
-        ),
-      );
+      openThread(this.#threadDelay(clock), (link) => {
+        this.replica = assembleReplicaThread(resolveOptions(options, form), {
+          ...replica,
+          link,
+          maxUnread: MAX_UNREAD,
+        });
+      });
     const hasAlarms = form === 'fleet';
     const built = this.hasThread
       ? assembleApplication(resolveOptions({ ...options, clock }, form), {
@@ -218,7 +219,7 @@ export abstract class SimServer {
           hasAlarms,
           services: [...replicaServices, ...services],
         });
-    if (!this.hasThread) REPLICAS.set(machine, built.replica as Replica);
+    if (!this.hasThread) this.replica = built.replica as Replica;
     // A shutdown calls it too, and is checked like any other time until then.
     const stop = built.node.stop.bind(built.node);
     built.node.stop = () => {

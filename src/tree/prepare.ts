@@ -621,10 +621,9 @@ export class Preparer {
     };
     this.#beginParts();
     const outcome = procedures.run(call, requester, this.#pending, write);
-    if ('err' in outcome) this.#discardParts();
-    else for (const op of outcome.ops) write(op);
+    if (outcome.err !== undefined) this.#discardParts();
     this.#endParts(txns);
-    if ('err' in outcome) return [responseTxn(outcome.answer), { type: Op.error, err: outcome.err }];
+    if (outcome.err !== undefined) return [responseTxn(outcome.answer), { type: Op.error, err: outcome.err }];
     const at = txns.findIndex(({ type }) => type === Op.error);
     if (at === -1) return [responseTxn(outcome.answer), ...txns];
     const { path, op } = ops[at];

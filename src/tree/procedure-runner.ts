@@ -11,13 +11,13 @@ export interface Requester {
   readonly time: number;
 }
 
-/**
- * The operations that follow a procedure's writes, or the error number with which its writes are discarded. `answer` is
- * the response as JSON.
- */
-export type ProcedureOutcome =
-  | { readonly ops: readonly MultiOp[]; readonly answer: string }
-  | { readonly err: number; readonly answer: string };
+/** How a procedure has ended. */
+export interface ProcedureOutcome {
+  /** The response as JSON. */
+  readonly answer: string;
+  /** The error number with which its writes are discarded, if they are. */
+  readonly err?: number;
+}
 
 /** Prepares the next part of the call's transaction. Returns the path of its znode, or the error number. */
 export type Write = (op: MultiOp) => string | number;

@@ -20,7 +20,7 @@ const PRELUDE = "import type { EnsembleNode, Session } from 'zab-ensemble';\ndec
 const SESSION = 'declare const session: Session;\n';
 
 /** The module that docs/guides/threads.md imports. */
-const PROCEDURES = [join(root, 'procedures.ts'), 'export const procedures = { next: () => [] };'] as const;
+const PROCEDURES = [join(root, 'procedures.ts'), 'export const procedures = { next: () => {} };'] as const;
 
 function complete(block: string): string {
   if (/createEnsembleNode[(<]/.test(block)) return block;

@@ -1,6 +1,7 @@
 import { brand } from '../util/brand.ts';
 import { setErrorName } from '../util/error-name.ts';
 import { Err } from './codes.ts';
+import { isSystemCode, type SystemCode } from './system-codes.ts';
 
 /**
  * The outcome of a failed request: `not-done` if it certainly changed nothing, `unknown` if it might have taken effect.
@@ -75,7 +76,6 @@ export type ErrorCode =
   | 'OVERLOADED'
   | 'ABORTED'
   | 'EXPIRED_HISTORY'
-  // The pattern below covers these two, so they do not widen the type that released programs switch over.
   | 'ENDED_HOLD'
   | 'EXPLICIT_REFUSAL'
   | 'BAD_OPTIONS'
@@ -85,10 +85,7 @@ export type ErrorCode =
   | 'CORRUPT'
   | 'DIVERGED'
   | 'FOREIGN'
-  | `E${Uppercase<string>}`;
-
-/** Whether a code is the operating system's, such as ENOSPC. */
-export const isSystemCode = (code: unknown): code is ErrorCode => typeof code === 'string' && /^E[A-Z\d]+$/.test(code);
+  | SystemCode;
 
 const CODE_OF_NUMBER = new Map<number, ErrorCode>(
   Object.entries(NUMBER_OF_CODE).map(([code, n]) => [n, code as ErrorCode]),

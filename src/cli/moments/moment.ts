@@ -1,4 +1,5 @@
-import { formatZxid, type Long, parseZxidHex } from '../../index.ts';
+import { parseZxidHex } from '../../base/model/zxid.ts';
+import { formatZxid, type Long } from '../../index.ts';
 import type { Output } from '../output.ts';
 import { UsageError } from '../parse-options.ts';
 import { describeTime, parseTime } from './time.ts';

@@ -1,16 +1,9 @@
 import { isUtf8 } from 'node:buffer';
+import { Err } from '../../base/model/codes.ts';
+import { parseZxidHex } from '../../base/model/zxid.ts';
 import { printable } from '../../base/util/printable.ts';
 import { readTextFile } from '../../base/util/text-file.ts';
-import {
-  type CreateMode,
-  Err,
-  formatZxid,
-  type MembersChange,
-  parseZxidHex,
-  type Stat,
-  type WatchEvent,
-  ZabError,
-} from '../../index.ts';
+import { type CreateMode, formatZxid, type MembersChange, type Stat, type WatchEvent, ZabError } from '../../index.ts';
 import { readServerLine } from '../../server/membership/server-line.ts';
 import type { Arguments, CommandSyntax } from './arguments.ts';
 import { type Calls, unlessAborted } from './calls.ts';

@@ -91,10 +91,7 @@ export function procedureResult(
     );
   const parts = results.slice(1);
   const at = parts.findIndex(({ err }) => err !== Err.ok);
-  if (at === -1) {
-    const outcome = { results: multiResults(parts), result: answer.result };
-    return Object.defineProperty(outcome, 'zxid', { value: frozenZxid(zxid) });
-  }
+  if (at === -1) return { results: multiResults(parts), result: answer.result, zxid: frozenZxid(zxid) };
   const { problem, refused, refusal } = answer;
   if (problem !== undefined && refusal)
     return Object.assign(new ProcedureError('EXPLICIT_REFUSAL', name, problem), {
@@ -123,7 +120,6 @@ export function procedureResult(
 /** The error for a leader that treated the request as an ordinary multi and rejected it. */
 function notRunError(name: string, err: number): ZabError {
   if (err !== Err.badArguments) return rejectionError(err, undefined, false);
-  const why =
-    "the leader or the session's server is Apache ZooKeeper or a replica without procedures, or the leader is too old to support defaultAcl";
+  const why = "the leader or the session's server is Apache ZooKeeper";
   return new ProcedureError('UNIMPLEMENTED', name, `cannot be called: ${why}`);
 }

@@ -4,11 +4,7 @@ import type { Random } from '../../seams/random.ts';
 import { type DigestExchange, FIRST_USE, newNonce, proofOf, type SaslService } from './digest-md5.ts';
 import { type Directives, quote, readDirectives, SaslError, writeDirectives } from './sasl-message.ts';
 
-/**
- * Not part of the public API. Passwords by user name.
- *
- * @internal
- */
+/** Passwords by user name. */
 export type SaslUsers = ReadonlyMap<string, string>;
 
 /**

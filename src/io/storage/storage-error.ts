@@ -1,4 +1,5 @@
-import { isSystemCode, ZabError } from '../../base/model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { isSystemCode } from '../../base/model/system-codes.ts';
 import { InvariantError } from '../../base/util/assert.ts';
 import { Cancelled } from './steps.ts';
 

@@ -4,17 +4,15 @@
  * @module zab-ensemble/wire
  */
 
-export { CreateFlag, Err, EventType, type EventTypeCode, Op, Perms } from '../../base/model/codes.ts';
+export { Op } from '../../base/model/codes.ts';
 export { type Octets, octetsFromBytes, octetsFromText, octetsToBytes, octetsToText } from '../../base/util/bytes.ts';
-export { LogEntry } from '../../zab/entry.ts';
-export { type ElectionMessage, type Notification, Packet, PeerState, type QuorumMessage } from '../../zab/messages.ts';
+export { type Notification, Packet, PeerState } from '../../zab/messages.ts';
 export {
   type ElectionAlgorithm,
   ElectionDecoder,
   type ElectionHeader,
   encodeElectionHeader,
   encodeElectionMessage,
-  readElectionHeader,
 } from './election.ts';
-export { JuteError, JuteReader, JuteUnderflow, JuteWriter } from './jute.ts';
+export { JuteError, JuteReader, JuteWriter } from './jute.ts';
 export { encodeQuorumMessage, QuorumDecoder } from './quorum.ts';

@@ -157,8 +157,8 @@ export class JuteWriter {
 }
 
 /**
- * Reads jute primitives from `buf[pos..end)`. Throws {@link JuteUnderflow} at the end of the bytes and
- * {@link JuteError} for invalid lengths.
+ * Reads jute primitives from `buf[pos..end)`. Throws {@link JuteError} at the end of the bytes and for
+ * invalid lengths.
  */
 export class JuteReader {
   buf: Uint8Array;

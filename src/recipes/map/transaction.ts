@@ -59,8 +59,7 @@ export interface MapTransaction<T, Input = T> {
     queue: Queue<Element, ElementInput>,
     element: [ElementInput][ElementInput extends unknown ? 0 : never],
     options: PutWithIdOptions,
-    // biome-ignore lint/suspicious/noExplicitAny: programs of earlier releases use the result as `void`
-  ): any;
+  ): boolean;
   /** Appends an element to a queue. If the queue is full, the transaction rejects with QUOTA_EXCEEDED. */
   put<Element, ElementInput>(
     queue: Queue<Element, ElementInput>,

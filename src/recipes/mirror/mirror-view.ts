@@ -22,8 +22,6 @@ export interface MirrorEvents {
   change: [change: MirrorChange];
   /** The mirror became current, or was disconnected and now serves its last state. */
   current: [isCurrent: boolean];
-  /** @deprecated Listen to `current`. */
-  following: [isFollowing: boolean];
   /**
    * The session is not permitted to read a znode, so the mirror omits it and its descendants. Also emitted when a reply
    * exceeds `maxReplyBytes`, which stops the mirror.
@@ -53,8 +51,6 @@ export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, A
    * `connect` it refers to the state of the session's server, which can itself be behind.
    */
   readonly staleness: number;
-  /** @deprecated Use `isCurrent`. */
-  readonly following: boolean;
   /** Resolves when the mirror is current, immediately if it already is. Until then a new mirror is empty. */
   ready(options?: WaitOptions): Promise<void>;
   /** Stops updating the mirror. The last state remains readable. */
@@ -85,13 +81,8 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
     return this.close();
   }
 
-  get following(): boolean {
-    return this.isCurrent;
-  }
-
   protected emitCurrent(isCurrent: boolean): void {
     this.emit('current', isCurrent);
-    this.emit('following', isCurrent);
   }
 
   get lastZxid(): Long {

@@ -31,8 +31,6 @@ export interface LiveValue<T> extends EventEmitter<LiveValueEvents<T>>, AsyncDis
   readonly current: Versioned<T>;
   /** Whether `current` is being kept up to date: a session has read it, and is neither suspended nor cut off. */
   readonly isCurrent: boolean;
-  /** @deprecated Use `!isCurrent`. */
-  readonly isStale: boolean;
   /** Stops watching. `current` keeps its last value. */
   close(): Promise<void>;
 }
@@ -89,10 +87,6 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
 
   get isCurrent(): boolean {
     return !this.#closing.signal.aborted && isLive(this.#session);
-  }
-
-  get isStale(): boolean {
-    return !this.isCurrent;
   }
 
   async close(): Promise<void> {

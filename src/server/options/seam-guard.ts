@@ -1,4 +1,5 @@
-import { type ErrorCode, isSystemCode, ZabError } from '../../base/model/errors.ts';
+import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
+import { isSystemCode } from '../../base/model/system-codes.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
 import { isThenable, typeName, type Warn } from '../../base/validation/rules.ts';

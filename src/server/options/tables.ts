@@ -258,7 +258,7 @@ export const SESSION_RULES = {
   signal: checkedWithRange,
 } satisfies OptionRules<SessionOptions>;
 
-/** The options of `connectSession`. */
+/** The options of a network session, whatever supplies its sockets. */
 export const CONNECT_SESSION_RULES = {
   ...SESSION_RULES,
   sockets: customClientSockets,

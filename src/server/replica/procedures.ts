@@ -1,4 +1,3 @@
-import type { MultiOperation } from '../../api/operations.ts';
 import type { ProcedureCaller } from '../../api/procedures.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { copyOfLong } from '../../base/model/zxid.ts';
@@ -9,7 +8,7 @@ import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
 import { show } from '../../base/validation/values.ts';
 import { Access } from '../../client/session/access.ts';
 import { silent } from '../../client/session/listeners.ts';
-import { checkSize, multiOps } from '../../client/session/operations.ts';
+import { checkSize } from '../../client/session/operations.ts';
 import type { PendingTree } from '../../tree/pending-tree.ts';
 import { type ProcedureCall, type ProcedureResponse, responsePart } from '../../tree/procedure-call.ts';
 import type { ProcedureOutcome, ProcedureRunner, Write } from '../../tree/procedure-runner.ts';
@@ -95,9 +94,9 @@ export class Procedures implements ProcedureRunner {
     }
     if (clock.now() - startedAt > MAX_TIME) throw new Error(`it took longer than ${MAX_TIME} ms`);
     if (tx.problem !== null) throw new Error(tx.problem);
-    const outcome = outcomeOf(tx, value, call);
+    const outcome = outcomeOf(tx, value);
     // The writes before a rejected one stay in the transaction, as in a multi.
-    const parts = 'ops' in outcome ? [...tx.ops, ...outcome.ops] : [];
+    const parts = outcome.err === undefined ? tx.ops : [];
     checkSize({ op: Op.multi, ops: [responsePart(outcome.answer), ...parts] }, '', maxRequestBytes);
     if (this.#hasSentRequest) throw new Error('it used its node or a session, but may only use its first argument');
     return outcome;
@@ -139,25 +138,20 @@ const failure = (err: number, response: ProcedureResponse): ProcedureOutcome => 
 });
 
 /** What becomes of a call whose procedure has ended with `value`, with a refusal or with a rejected write. */
-function outcomeOf(tx: ProcedureTransaction, value: unknown, call: ProcedureCall): ProcedureOutcome {
+function outcomeOf(tx: ProcedureTransaction, value: unknown): ProcedureOutcome {
   const { refusal } = tx;
   if (refusal !== null) return failure(Err.systemError, { problem: `refused the call: ${refusal.reason}`, refusal });
-  if (tx.isRejected) return { ops: [], answer: '{}' };
-  const { operations, result } = checkReturned(value);
-  return { ops: multiOps(operations, undefined, call.defaultAcl), answer: responseOf(result) };
+  return { answer: tx.isRejected ? '{}' : responseOf(resultOf(value)) };
 }
 
-/** Validates a procedure's return value. */
-function checkReturned(value: unknown): { readonly operations: readonly MultiOperation[]; readonly result?: unknown } {
-  if (value === undefined) return { operations: [] };
-  if (Array.isArray(value)) return { operations: value };
-  if (typeof value === 'object' && value !== null) {
-    const result = 'result' in value ? value.result : undefined;
-    if ('operations' in value && Array.isArray(value.operations)) return { operations: value.operations, result };
-    // Any other key might be a misspelt list of operations.
-    if ('result' in value && Object.keys(value).length === 1) return { operations: [], result };
-  }
-  throw new Error(`it returned ${show(value)} instead of { result }, a list of operations or { operations, result }`);
+/** Validates a procedure's return value. Any other key than `result` might be a write that would be lost. */
+function resultOf(value: unknown): unknown {
+  if (value === undefined) return undefined;
+  if (typeof value === 'object' && value !== null && 'result' in value && Object.keys(value).length === 1)
+    return value.result;
+  throw new Error(
+    `it returned ${show(value)} instead of { result } or nothing. It can write only through its first argument`,
+  );
 }
 
 /** The JSON that is returned to the caller. */

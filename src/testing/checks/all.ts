@@ -17,17 +17,10 @@ import { ReplyOrder } from './reply-order.ts';
 import { SessionRules } from './sessions.ts';
 import { Synchronisations } from './synchronisations.ts';
 
-/** The committed history of each run, from its origin, for further checks in this library's tests. */
-export const COMMITTED = new WeakMap<Checks, readonly Proposal[]>();
-
-/**
- * All invariants of Zab and of the tree, checked at every event.
- *
- * Not part of the public API.
- *
- * @internal
- */
+/** All invariants of Zab and of the tree, checked at every event. */
 export class Checks extends ProbeFanOut {
+  /** The committed history of the run, from its origin. */
+  readonly committed: readonly Proposal[];
   readonly #ledger: Ledger;
   readonly #quorum: Electorate;
 
@@ -57,7 +50,7 @@ export class Checks extends ProbeFanOut {
     ]);
     this.#ledger = ledger;
     this.#quorum = quorum;
-    COMMITTED.set(this, deliveries.committed);
+    this.committed = deliveries.committed;
   }
 
   /** Sets the first members of a fleet, which are not known at the start. */

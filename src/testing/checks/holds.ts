@@ -12,9 +12,6 @@ import { whoIs } from '../time/trace.ts';
 /** How much faster than a holder's clock a leader's can run before the promise of a hold ends. */
 const MAX_DRIFT = 2;
 
-/** The check of each simulation. */
-export const HOLDS = new WeakMap<Kernel, Holds>();
-
 interface ClearHold {
   readonly machine: Machine;
   readonly life: number;
@@ -38,7 +35,6 @@ export class Holds extends NoopProbe {
     super();
     this.#threadLatency = threadLatency;
     this.#kernel = kernel;
-    HOLDS.set(kernel, this);
   }
 
   /** Checks the holds of all sessions that use the machine's clock. */

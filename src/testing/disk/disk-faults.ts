@@ -1,3 +1,14 @@
+/** The minimum and maximum latency of operations, in simulated ms, with a precision of 0.001 ms. */
+export interface DiskLatency {
+  /** Operations served from the page cache. */
+  readonly cached: readonly [min: number, max: number];
+  /** Syncs of files and directories, and durable writes. */
+  readonly durable: readonly [min: number, max: number];
+}
+
+/** How much unsynced data survives a power loss: nothing, all of it, or random pieces. */
+export type Remains = 'nothing' | 'all' | 'some';
+
 /** The errors that a simulated disk can return. */
 export type DiskFault = 'EIO' | 'ENOSPC';
 

@@ -1,8 +1,10 @@
 import type { ChainingFile, WriteChain } from '../../seams/chained-writes.ts';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
+import type { SimulatedDisk } from '../api/faults.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Trace } from '../time/trace.ts';
 import type { FileImage } from './disk-content.ts';
+import type { DiskLatency, Remains } from './disk-faults.ts';
 import { type CrashMoment, type DiskCounts, type DiskFault, DiskFaults, type StepPattern } from './disk-faults.ts';
 import { DiskFile, DiskNames, directoryOf } from './disk-file.ts';
 
@@ -20,17 +22,6 @@ export interface DiskImage {
   readonly files: ReadonlyMap<string, FileImage>;
   readonly folders: ReadonlySet<string>;
 }
-
-/** The minimum and maximum latency of operations, in simulated ms, with a precision of 0.001 ms. */
-export interface DiskLatency {
-  /** Operations served from the page cache. */
-  readonly cached: readonly [min: number, max: number];
-  /** Syncs of files and directories, and durable writes. */
-  readonly durable: readonly [min: number, max: number];
-}
-
-/** How much unsynced data survives a power loss: nothing, all of it, or random pieces. */
-export type Remains = 'nothing' | 'all' | 'some';
 
 type Callback<T> = (error: Error | null, value?: T) => void;
 
@@ -64,7 +55,7 @@ const failure = (code: string, line: string): Error =>
  * machine goes down during an operation, it takes effect fully, partly or not at all. Operations on a machine that is
  * down are ignored, and a process never receives the results of an earlier one.
  */
-export class SimDisk implements FileSystem {
+export class SimDisk implements FileSystem, SimulatedDisk {
   readonly #host: DiskHost;
   readonly #chance: Chance;
   readonly #delays: Chance;
@@ -87,9 +78,7 @@ export class SimDisk implements FileSystem {
   durableWrites = true;
   /** Whether the log and the watermark are written in one call, as in a busy replica. */
   chainsWrites = false;
-  /** While true, creates and writes fail with ENOSPC. A write may have taken effect in part. */
   full = false;
-  /** While true, syncs and durable writes report success but make nothing durable. */
   lying = false;
   /** Number of open files. */
   openFiles = 0;
@@ -118,23 +107,14 @@ export class SimDisk implements FileSystem {
 
   // ---- faults ----
 
-  /**
-   * Makes steps fail: those whose text matches, or all from a given number on (1 is the next step).
-   */
   failOn(pattern: StepPattern, code: DiskFault, times = Number.POSITIVE_INFINITY): void {
     this.#faults.failOn(pattern, this.counts.steps, code, times);
   }
 
-  /** Makes the next step fail. */
   failNext(code: DiskFault): void {
     this.failOn(1, code, 1);
   }
 
-  /**
-   * Calls `crash` once, during the next step whose text matches, or during the step with a given
-   * number (1 is the next step). `crash` should kill the process and call {@link SimDisk.crash}. If it does
-   * neither, the step continues.
-   */
   crashAt(pattern: StepPattern, moment: CrashMoment, crash: () => void): void {
     this.#faults.crashAt(pattern, this.counts.steps, moment, crash);
   }
@@ -149,12 +129,10 @@ export class SimDisk implements FileSystem {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Makes operations hang until {@link resume}, even across restarts. With a pattern, only the matching steps hang. */
   hang(pattern?: RegExp): void {
     this.#hangs = (step) => pattern === undefined || (step !== null && step.line.search(pattern) >= 0);
   }
 
-  /** Completes the hung operations, in order. */
   resume(): void {
     if (this.#hangs === null) return;
     this.#hangs = null;
@@ -171,7 +149,6 @@ export class SimDisk implements FileSystem {
     });
   }
 
-  /** Cancels all planned faults: failures, crashes, {@link hang}, {@link full} and {@link lying}. */
   heal(): void {
     this.resume();
     this.#faults.clear();
@@ -219,9 +196,6 @@ export class SimDisk implements FileSystem {
     step.tear?.();
   }
 
-  /**
-   * Flips one durable bit in `path`, or in a random file. Returns undefined if there is no data.
-   */
   rot(path?: string): { path: string; offset: number } | undefined {
     const names = [...this.#names.durable.keys()].filter((name) => path === undefined || name === path).sort();
     const candidates = names.filter((name) => (this.#names.durable.get(name) as DiskFile).durable.stored().length > 0);
@@ -250,7 +224,6 @@ export class SimDisk implements FileSystem {
     return { files, folders: new Set(this.#directories) };
   }
 
-  /** Writes a file durably and creates its directories. */
   put(path: string, bytes: Uint8Array): void {
     const file = new DiskFile();
     file.writeDurably(bytes, 0);
@@ -258,7 +231,6 @@ export class SimDisk implements FileSystem {
     this.#names.set(path, file);
   }
 
-  /** The visible content of a file; undefined if the file does not exist. */
   get(path: string): Uint8Array | undefined {
     const file = this.#names.live.get(path);
     if (file === undefined) return undefined;
@@ -267,7 +239,6 @@ export class SimDisk implements FileSystem {
     return bytes;
   }
 
-  /** Durably removes a file, or a directory with all its content. */
   remove(path: string): void {
     const gone = (name: string): boolean => name === path || name.startsWith(`${path}/`);
     for (const name of [...this.#names.live.keys(), ...this.#names.durable.keys()])
@@ -275,7 +246,6 @@ export class SimDisk implements FileSystem {
     for (const directory of [...this.#directories]) if (gone(directory)) this.#directories.delete(directory);
   }
 
-  /** The sorted paths of all files in and below a directory. */
   list(directory = ''): string[] {
     return [...this.#names.live.keys()].filter((path) => path.startsWith(`${directory}/`)).sort();
   }

@@ -1,4 +1,4 @@
-import { type Holder, LISTENERS } from '../journal/events.ts';
+import type { Holder } from '../journal/listener.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Kernel } from '../time/kernel.ts';
 import { replyMomentOf, type WholeFault } from './faults.ts';
@@ -34,7 +34,7 @@ export function aim(
   const prefersRun = chance.chance(0.25);
   const began = kernel.now;
   const hasWaited = (ms: number): boolean => kernel.now - began >= ms;
-  const all = (): Holder[] => LISTENERS.get(kernel)?.holders() ?? [];
+  const all = (): Holder[] => kernel.listener?.holders() ?? [];
   const awaitsRun = (): boolean =>
     !hasWaited(PATIENCE.run) && all().some(({ kind }) => kind === 'schedule' || kind === 'run');
   const isWanted = ({ kind }: Holder): boolean =>

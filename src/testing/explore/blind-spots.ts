@@ -1,7 +1,7 @@
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { warnOnce } from '../warn-once.ts';
 import { DEFAULT_LONGEST, type Fault } from './faults.ts';
-import { isPlan, OBSERVATIONS, type RunOptions, type RunResult } from './run.ts';
+import { isPlan, type ObservedRun, type RunOptions } from './run.ts';
 
 /** Warns of an exploration that has tested less than it appears to. */
 export class BlindSpots {
@@ -24,8 +24,8 @@ export class BlindSpots {
     this.#longest = faults === false || isPlan(faults) ? 0 : (faults.longest ?? DEFAULT_LONGEST);
   }
 
-  add(result: RunResult): void {
-    const { shortestHolderTimeout, hasExpiredHolder, hasIdlePrograms, injected, skipped } = OBSERVATIONS.get(result)!;
+  add(result: ObservedRun): void {
+    const { shortestHolderTimeout, hasExpiredHolder, hasIdlePrograms, injected, skipped } = result.observations;
     this.#runs++;
     this.#areProgramsIdle &&= hasIdlePrograms;
     this.#hasFailure ||= result.failure !== null;

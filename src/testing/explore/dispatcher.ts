@@ -1,6 +1,5 @@
-import { FLEETS } from '../fleet/fleet.ts';
 import { tell } from '../journal/events.ts';
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 import type { Chance } from '../time/chance.ts';
 import { AIM_PERIOD, type Aim, aim } from './aim.ts';
 import {
@@ -37,7 +36,7 @@ export class Dispatcher {
   readonly skipped: WholeFault[] = [];
   /** The faults whose write has not come. */
   readonly waiting = new Set<WholeFault>();
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #chance: Chance;
   readonly #executor: Executor;
   readonly #writes: WriteMoments;
@@ -54,7 +53,7 @@ export class Dispatcher {
   /** The aim of the fault at a holder that is waiting for a write, if any. */
   #aimAtWrite: Aim | undefined;
 
-  constructor(sim: Simulation, chance: Chance, executor: Executor) {
+  constructor(sim: Simulator, chance: Chance, executor: Executor) {
     this.#sim = sim;
     this.#chance = chance;
     this.#executor = executor;
@@ -162,7 +161,7 @@ export class Dispatcher {
     const { leader, servers, clients } = this.#sim;
     if (planned === 0) return leader ?? servers[0];
     if (planned < 0) return clients[(-planned - 1) % clients.length]?.id;
-    const fleet = FLEETS.get(this.#sim);
+    const fleet = this.#sim.fleet;
     return fleet === undefined ? planned : (fleet.current(planned)?.id ?? servers[planned % servers.length]);
   }
 }

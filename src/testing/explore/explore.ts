@@ -14,9 +14,9 @@ import { Violation } from '../probes/probe.ts';
 import { formatLine } from '../time/trace.ts';
 import { warnOnce } from '../warn-once.ts';
 import { BlindSpots } from './blind-spots.ts';
-import { describeFault, type Fault } from './faults.ts';
+import { describeFault } from './faults.ts';
 import { Progress } from './progress.ts';
-import { OBSERVATIONS, type RunOptions, type RunResult, runSeed } from './run.ts';
+import { type ObservedRun, type RunOptions, type RunResult, runSeed } from './run.ts';
 import { Shrinker } from './shrink.ts';
 
 /** Options of {@link explore}. */
@@ -115,8 +115,8 @@ const summary = ({ faults }: RunResult): string =>
 /**
  * Runs a scenario with many seeds, each with different timings and faults. For the first failing seed it shrinks the
  * fault plan, prints a report, and rejects with {@link ExplorationFailed}. With `stopAtFirst: false` it continues
- * instead. The report shows the application's locks, jobs, writes and notes, or is that of {@link report} if one of the
- * library's own invariants was violated.
+ * instead. The report shows the application's locks, jobs, writes and notes, or the last events if one of the library's own
+ * invariants was violated.
  *
  * A failing run is first replayed. If any event differs, the report says so: the code under test then takes time or
  * random numbers from outside the simulation.
@@ -140,7 +140,7 @@ export async function explore(options: ExploreOptions): Promise<Exploration> {
     totals.injectedFaults += result.injectedFaults;
     blindSpots.add(result);
     onRun?.(result);
-    for (const fault of OBSERVATIONS.get(result)!.skipped)
+    for (const fault of result.observations.skipped)
       warnOnce(`the fault at ${describeFault(fault)} was skipped: ${WHY_SKIPPED}`);
     if (result.failure === null) continue;
     const least = await investigate(result, options);
@@ -152,7 +152,7 @@ export async function explore(options: ExploreOptions): Promise<Exploration> {
 }
 
 /** Replays, shrinks and reports a failing run. Resolves to the smallest one. */
-async function investigate(result: RunResult, options: ExploreOptions): Promise<RunResult> {
+async function investigate(result: ObservedRun, options: ExploreOptions): Promise<ObservedRun> {
   const {
     shrinkRuns: runs = 100,
     shrinkTimeout: timeout = 30_000,
@@ -160,15 +160,14 @@ async function investigate(result: RunResult, options: ExploreOptions): Promise<
   } = options;
   const { seed, failure, faults } = result;
   // A fleet's runs are long, so the test might time out before the report.
-  if (OBSERVATIONS.get(result)!.isFleet && runs > 0)
-    print(`shrinking seed ${seed}: ${failure?.message.split('\n', 1)}`);
+  if (result.observations.isFleet && runs > 0) print(`shrinking seed ${seed}: ${failure?.message.split('\n', 1)}`);
   const isSame = (await runSeed(seed, options)).digest === result.digest;
   const shrinks = isSame && runs > 0 && faults.length > 0;
   const shrinker = shrinks ? new Shrinker(result, options, { runs, timeout }, print) : undefined;
   const least = (await shrinker?.run()) ?? result;
   for (const line of applicationReport(least) ?? report(least)) print(line);
   if (shrinker !== undefined) print(shrinker.progress);
-  if (OBSERVATIONS.get(least)!.suspectsStorage) print(CHECK_STORAGE);
+  if (least.observations.suspectsStorage) print(CHECK_STORAGE);
   if (!isSame) print(NOT_REPEATABLE);
   if (options.player !== false) print(await savePlayer(least, options));
   return least;
@@ -192,14 +191,9 @@ const CHECK_STORAGE =
 const NOT_REPEATABLE =
   'THIS RUN CANNOT BE REPEATED: the same seed produced a different run. The code under test must take time and random numbers only from the simulation, and its modules must not keep state from an earlier run.';
 
-/**
- * Replays one seed with the same options, or a run saved by {@link traceOf}. The result covers everything up to the
- * failure.
- */
-export function replay(run: number | string, options: RunOptions): Promise<RunResult> {
-  if (typeof run === 'number') return runSeed(run, options);
-  const { seed, faults, duration } = JSON.parse(run) as { seed: number; faults: Fault[]; duration?: number };
-  return runSeed(seed, { ...options, faults, duration: duration ?? options.duration });
+/** Runs one seed of an exploration again. A failure is part of the result, which covers everything up to it. */
+export function replay(seed: number, options: RunOptions): Promise<RunResult> {
+  return runSeed(seed, options);
 }
 
 /**
@@ -223,8 +217,8 @@ export function report(result: RunResult, lines = 40): string[] {
 /** The most faults, and the most lines of an error, in the application's report. */
 const SHOWN = 4;
 
-function applicationReport(result: RunResult): string[] | undefined {
-  const explanation = OBSERVATIONS.get(result)?.explanation;
+function applicationReport(result: ObservedRun): string[] | undefined {
+  const explanation = result.observations.explanation;
   const error = describeFailure(result.failure).filter((line) => !/^\s+at .*(?:node_modules|node:)/.test(line));
   return (
     explanation && [...heading(result, error.slice(0, SHOWN), SHOWN), 'what led to it (an excerpt):', ...explanation]
@@ -249,13 +243,6 @@ function describeFailure(failure: Error | null): string[] {
   if (failure === null) return ['nothing'];
   const text = failure instanceof Violation ? failure.message : (failure.stack ?? failure.message);
   return text.split('\n').slice(0, 12);
-}
-
-/** Serializes a run for a file: what {@link replay} needs, and the run's trace. */
-export function traceOf(result: RunResult): string {
-  const { seed, digest, events, simulatedMs, faults, story, failure } = result;
-  const head = { format: 1, seed, digest, events, simulatedMs, failure: failure?.message ?? null, faults };
-  return `${JSON.stringify({ ...head, story: story.map(formatLine) }, null, 1)}\n`;
 }
 
 function* counting(count: number): Iterable<number> {

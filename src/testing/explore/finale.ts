@@ -3,10 +3,9 @@ import { compareZxid, formatZxid, zxidEquals } from '../../base/model/zxid.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import { versionOf } from '../../zab/ensemble-config.ts';
 import { compareTrees } from '../checks/compare.ts';
-import { CUSTOM_STORES } from '../custom-store.ts';
-import { FLEETS, RESTORE_TIME } from '../fleet/fleet.ts';
+import { RESTORE_TIME } from '../fleet/fleet.ts';
 import { Violation } from '../probes/probe.ts';
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 import { type FailedRecovery, type RecoveredDisk, recoverFrom, recoverStorage } from './disk-check.ts';
 
 /**
@@ -17,10 +16,10 @@ import { type FailedRecovery, type RecoveredDisk, recoverFrom, recoverStorage } 
  * @param within simulated ms until all must serve the same state; the default is far longer than an election and a
  * synchronisation take
  */
-export async function finale(sim: Simulation, within = 60 * sim.tickTime): Promise<void> {
+export async function finale(sim: Simulator, within = 60 * sim.tickTime): Promise<void> {
   // All faults end at once, except pauses.
   const awake = (): number => Math.max(sim.now, ...sim.servers.map((id) => sim.machine(id).pausedUntil));
-  const fleet = FLEETS.get(sim);
+  const fleet = sim.fleet;
   if (fleet !== undefined) await fleet.restored(awake() - sim.now + Math.max(within, RESTORE_TIME));
   const began = awake();
   const inTime = async (condition: () => boolean, ms: number): Promise<boolean> => {
@@ -66,7 +65,7 @@ export async function finale(sim: Simulation, within = 60 * sim.tickTime): Promi
 }
 
 /** RestartEqualsMemory: the server would recover the tree that it shows. */
-async function checkStored(sim: Simulation, id: number, within: number): Promise<void> {
+async function checkStored(sim: Simulator, id: number, within: number): Promise<void> {
   const tree = sim.treeOf(id);
   const shown = tree.lastZxid;
   const problemOf = (recovered: RecoveredDisk | FailedRecovery): string | null => {
@@ -78,7 +77,7 @@ async function checkStored(sim: Simulation, id: number, within: number): Promise
     const difference = compareTrees(tree, recovered.treeAt(tree.lastZxid));
     return difference && `(memory, disk): ${difference}`;
   };
-  const storage = CUSTOM_STORES.get(sim.machine(id))?.current;
+  const storage = sim.customStoreOf(id)?.current;
   let problem: string | null | undefined;
   if (storage === undefined) problem = problemOf(recoverFrom(sim.disk(id).image()));
   else {
@@ -95,7 +94,7 @@ async function checkStored(sim: Simulation, id: number, within: number): Promise
 }
 
 /** Whether all servers serve with the same leader at the same zxid, in memory and on disk. */
-export function together(sim: Simulation): boolean {
+export function together(sim: Simulator): boolean {
   if (!serving(sim)) return false;
   const { lastZxid } = sim.treeOf(sim.leader!);
   return sim.servers.every(
@@ -104,11 +103,11 @@ export function together(sim: Simulation): boolean {
 }
 
 /** Whether all servers serve with the same leader. */
-function serving(sim: Simulation): boolean {
+function serving(sim: Simulator): boolean {
   const { leader, servers } = sim;
   return leader !== undefined && servers.every((id) => sim.isUp(id) && sim.serves(id, leader));
 }
 
 /** Whether a server has reached `zxid`, in memory and on disk. */
-const has = (sim: Simulation, id: number, zxid: Long): boolean =>
+const has = (sim: Simulator, id: number, zxid: Long): boolean =>
   compareZxid(sim.treeOf(id).lastZxid, zxid) >= 0 && compareZxid(sim.durable.of(id), zxid) >= 0;

@@ -1,10 +1,8 @@
 import type { MembersChange, ServerSpec } from '../../api/members.ts';
 import { QuorumRules } from '../../zab/quorum.ts';
-import { CUSTOM_STORES } from '../custom-store.ts';
-import type { DiskLatency } from '../disk/disk.ts';
-import { FLEETS } from '../fleet/fleet.ts';
+import type { DiskLatency } from '../disk/disk-faults.ts';
 import { Operations } from '../fleet/operations.ts';
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 import { Chance } from '../time/chance.ts';
 import { FIRST_CLIENT } from '../time/trace.ts';
 import { Dispatcher } from './dispatcher.ts';
@@ -27,7 +25,7 @@ export class Nemesis {
   /** How many faults of each kind have happened. */
   readonly injected = new Map<string, number>();
   readonly dispatcher: Dispatcher;
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #chance: Chance;
   /** Functions that end the current faults. */
   readonly #lasting = new Set<() => void>();
@@ -45,14 +43,14 @@ export class Nemesis {
   /** Undefined unless the servers are a fleet. */
   readonly #operations: Operations | undefined;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     this.#sim = sim;
     this.#chance = new Chance(sim.seed, 'nemesis');
     this.dispatcher = new Dispatcher(sim, this.#chance, {
       later: (ms, run) => this.#later(ms, run),
       execute: (fault) => this.#inject(fault),
     });
-    const fleet = FLEETS.get(sim);
+    const fleet = sim.fleet;
     this.#operations =
       fleet &&
       new Operations(sim, fleet, {
@@ -260,7 +258,7 @@ export class Nemesis {
   // ---- disks ----
 
   #usesDisk(id: number): boolean {
-    return CUSTOM_STORES.get(this.#sim.machine(id))?.usesDisk ?? true;
+    return this.#sim.customStoreOf(id)?.usesDisk ?? true;
   }
 
   #disk(fault: WholeFault): boolean {

@@ -1,9 +1,9 @@
-import { CUSTOM_STORES } from '../custom-store.ts';
+import type { Simulation } from '../api/simulation.ts';
 import { drawFleetFaults, fleetDuration } from '../fleet/default-faults.ts';
-import { FLEETS } from '../fleet/fleet.ts';
 import { Journal } from '../journal/journal.ts';
 import { Coverage } from '../probes/coverage.ts';
-import { createSimulation, type Simulation, type SimulationOptions } from '../simulation.ts';
+import type { SimulationOptions } from '../simulation-options.ts';
+import { Simulator } from '../simulator.ts';
 import { Chance } from '../time/chance.ts';
 import type { TraceLine } from '../time/trace.ts';
 import { warnOnce } from '../warn-once.ts';
@@ -39,7 +39,7 @@ export interface RunControl {
  */
 export type Scenario = (sim: Simulation, control: RunControl) => Promise<unknown>;
 
-/** Options of {@link runSeed}. */
+/** The options of one run, as {@link replay} takes them. */
 export interface RunOptions {
   /**
    * Options of the ensemble, or a function that draws them from the seed. @default three servers
@@ -52,8 +52,7 @@ export interface RunOptions {
    * Runs before the first fault, when all servers serve, and is awaited if it returns a promise. Faults can also hit
    * the clients that it creates. Like any writes, its last ones reach the other servers a moment later.
    */
-  // biome-ignore lint/suspicious/noExplicitAny: a program that calls its own `setup` can rely on a promise
-  readonly setup?: ((sim: Simulation) => any) | undefined;
+  readonly setup?: ((sim: Simulation) => unknown) | undefined;
   /** Short for {@link SimulationOptions.fleet} in `simulation`. It also selects the default faults of a fleet. */
   readonly fleet?: SimulationOptions['fleet'] | undefined;
   /** Short for {@link SimulationOptions.simulateGlobals} in `simulation`. */
@@ -76,9 +75,9 @@ export interface RunOptions {
 /** The options of this library's own runs. */
 export interface OwnRunOptions extends RunOptions {
   /** Replaces {@link Simulation.start}, for example to let the faults hit a founding. */
-  readonly start?: (sim: Simulation) => Promise<unknown>;
+  readonly start?: (sim: Simulator) => Promise<unknown>;
   /** Replaces the final check, for a scenario that runs and checks instances of its own. */
-  readonly finale?: (sim: Simulation) => Promise<unknown>;
+  readonly finale?: (sim: Simulator) => Promise<unknown>;
   /** Whether the scenario causes all faults, and also restarts the servers itself. */
   readonly isUnsupervised?: boolean;
 }
@@ -98,8 +97,6 @@ export interface RunResult {
   readonly injectedFaults: number;
   /** How many faults of each kind were injected, including those that the network counted. */
   readonly injected: ReadonlyMap<string, number>;
-  /** How often each transition of the protocol was reached. */
-  readonly transitions: ReadonlyMap<string, number>;
   /** The Map to which the scenario has resolved. */
   readonly counts: ReadonlyMap<string, number>;
   /** The last events of the run. */
@@ -120,7 +117,12 @@ interface Observations extends Pick<Journal, 'shortestHolderTimeout' | 'hasExpir
   readonly explanation: readonly string[] | undefined;
 }
 
-export const OBSERVATIONS = new WeakMap<RunResult, Observations>();
+/** A result with what only the test tools and this library's own tests read. */
+export interface ObservedRun extends RunResult {
+  /** How often each transition of the protocol was reached. */
+  readonly transitions: ReadonlyMap<string, number>;
+  readonly observations: Observations;
+}
 
 export const isPlan = (faults: FaultMix | readonly Fault[]): faults is readonly Fault[] => Array.isArray(faults);
 
@@ -128,7 +130,7 @@ export const isPlan = (faults: FaultMix | readonly Fault[]): faults is readonly 
  * Runs a scenario once. A failure of the run is part of the result. Rejects only if the options are
  * not valid.
  */
-export function runSeed(seed: number, options: RunOptions): Promise<RunResult> {
+export function runSeed(seed: number, options: RunOptions): Promise<ObservedRun> {
   return runWatched(seed, options, () => {});
 }
 
@@ -136,12 +138,12 @@ export function runSeed(seed: number, options: RunOptions): Promise<RunResult> {
 export async function runWatched(
   seed: number,
   options: RunOptions,
-  watch: (sim: Simulation) => void,
-): Promise<RunResult> {
+  watch: (sim: Simulator) => void,
+): Promise<ObservedRun> {
   const { simulation = {}, simulateGlobals, fleet } = options;
   const drawn = typeof simulation === 'function' ? simulation(seed) : simulation;
-  using sim = createSimulation({ simulateGlobals, fleet, ...drawn, seed });
-  const { duration = FLEETS.has(sim) ? fleetDuration(sim) : 20_000 } = options;
+  using sim = new Simulator({ simulateGlobals, fleet, ...drawn, seed });
+  const { duration = sim.fleet !== undefined ? fleetDuration(sim) : 20_000 } = options;
   const coverage = new Coverage();
   sim.addProbe(coverage);
   const journal = new Journal(sim);
@@ -173,13 +175,12 @@ export async function runWatched(
     faults: given ?? faults.filter((fault) => fault.at > 0 || !waiting.has(fault)),
     injectedFaults: injected.size,
     injected: new Map([...nemesis.injected, ...sim.network.counts]),
-    transitions: coverage.counts,
     counts,
     story: sim.kernel.trace.lines(),
   };
   const { shortestHolderTimeout, hasExpiredHolder } = journal;
   const explanation = result.failure === null ? undefined : journal.explain(result.failure);
-  OBSERVATIONS.set(result, {
+  const observations = {
     shortestHolderTimeout,
     hasExpiredHolder,
     explanation,
@@ -187,28 +188,28 @@ export async function runWatched(
     skipped: given ? skipped : [],
     suspectsStorage: drawn.storage !== undefined && (explanation === undefined || !hasBegun),
     hasIdlePrograms: journal.hasPrograms && !given && [...waiting].some(({ at, write }) => at === 0 && write === 1),
-    isFleet: FLEETS.has(sim),
-  });
-  for (const { id } of sim.specs) CUSTOM_STORES.get(sim.machine(id))?.end();
-  return result;
+    isFleet: sim.fleet !== undefined,
+  };
+  for (const { id } of sim.specs) sim.customStoreOf(id)?.end();
+  return { ...result, transitions: coverage.counts, observations };
 }
 
 /** The plan in the options; null if the plan has to be drawn. */
-function givenPlan(sim: Simulation, faults: RunOptions['faults'] = {}): readonly WholeFault[] | null {
+function givenPlan(sim: Simulator, faults: RunOptions['faults'] = {}): readonly WholeFault[] | null {
   if (faults === false) return [];
   return isPlan(faults) ? faults.map((fault) => wholeFault(fault, sim.servers)) : null;
 }
 
-function drawPlan(sim: Simulation, duration: number, mix: FaultMix = {}): readonly WholeFault[] {
+function drawPlan(sim: Simulator, duration: number, mix: FaultMix = {}): readonly WholeFault[] {
   const chance = new Chance(sim.seed, 'faults');
-  if (FLEETS.has(sim)) return drawFleetFaults(chance, sim, duration, mix);
+  if (sim.fleet !== undefined) return drawFleetFaults(chance, sim, duration, mix);
   const timed = drawFaults(chance, sim.servers, duration, mix, sim.clients.length);
   return [...drawProgressFaults(chance.fork('progress'), writeMixOf(sim, mix), timed.length), ...timed];
 }
 
-async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duration: number, options: OwnRunOptions) {
+async function run(sim: Simulator, nemesis: Nemesis, begin: () => void, duration: number, options: OwnRunOptions) {
   await (options.start?.(sim) ?? sim.start());
-  if (options.setup !== undefined) await sim.run(() => options.setup!(sim));
+  if (options.setup !== undefined) await sim.run(async () => options.setup!(sim));
   if (!options.isUnsupervised) begin();
   const control: RunControl = {
     duration,
@@ -227,7 +228,7 @@ async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duratio
 }
 
 /** Rejects as soon as the simulation fails, because the scenario itself never settles then. */
-function unlessItFails<T>(sim: Simulation, work: Promise<T>): Promise<T> {
+function unlessItFails<T>(sim: Simulator, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     sim.kernel.supervise(reject);
     work.then(resolve, reject);

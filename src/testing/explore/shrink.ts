@@ -1,7 +1,7 @@
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import type { Fault } from './faults.ts';
 import { PROGRESS_PERIOD } from './progress.ts';
-import { OBSERVATIONS, type RunOptions, type RunResult, runWatched } from './run.ts';
+import { type ObservedRun, type RunOptions, runWatched } from './run.ts';
 
 export interface ShrinkLimits {
   readonly runs: number;
@@ -12,35 +12,22 @@ export interface ShrinkLimits {
 /**
  * Shrinks a failing run: removes faults and shortens the others, as long as the run still violates the same rule. The
  * result is not necessarily the smallest plan, but no single fault can be removed from it unless a limit was reached.
- * `shrinkTimeout` and `print` are those of {@link explore}, but by default this function has neither.
  */
-export function shrink(
-  failing: RunResult,
-  options: RunOptions & {
-    readonly shrinkTimeout?: number | undefined;
-    readonly print?: ((line: string) => void) | undefined;
-  },
-  maxRuns = 100,
-): Promise<RunResult> {
-  const { shrinkTimeout: timeout = Number.POSITIVE_INFINITY, print = () => {} } = options;
-  return new Shrinker(failing, options, { runs: maxRuns, timeout }, print).run();
-}
-
 export class Shrinker {
-  readonly #failing: RunResult;
+  readonly #failing: ObservedRun;
   readonly #options: RunOptions;
   readonly #limits: ShrinkLimits;
   readonly #print: (line: string) => void;
   readonly #now: () => number;
   readonly #began: number;
   #printedAt: number;
-  #least: RunResult;
+  #least: ObservedRun;
   #runs = 0;
   /** The option whose limit has ended the search. */
   #limit: 'shrinkRuns' | 'shrinkTimeout' | undefined;
 
   constructor(
-    failing: RunResult,
+    failing: ObservedRun,
     options: RunOptions,
     limits: ShrinkLimits,
     print: (line: string) => void,
@@ -61,10 +48,10 @@ export class Shrinker {
     return `shrinking seed ${seed}: ${this.#least.faults.length} of ${faults.length} faults left after ${this.#runs} runs${limit}`;
   }
 
-  async run(): Promise<RunResult> {
+  async run(): Promise<ObservedRun> {
     // The faults that have not happened can usually go in one step.
     const { faults } = this.#failing;
-    const injected = faults.filter((fault) => OBSERVATIONS.get(this.#failing)?.injected.has(fault));
+    const injected = faults.filter((fault) => this.#failing.observations.injected.has(fault));
     if (injected.length > 0 && injected.length < faults.length) await this.#fails(injected);
     await this.#remove();
     await this.#shorten();
@@ -120,7 +107,7 @@ export class Shrinker {
 }
 
 /** The rule that a run breaks. It must stay the same while faults are removed. */
-function ruleOf({ failure }: RunResult): string {
+function ruleOf({ failure }: ObservedRun): string {
   if (failure === null) return '';
   return 'rule' in failure ? String(failure.rule) : `${failure.name}: ${failure.message.replace(/\d+/g, '#')}`;
 }

@@ -1,4 +1,4 @@
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 import type { Chance } from '../time/chance.ts';
 import {
   AFTER_REPLY,
@@ -40,7 +40,7 @@ export interface WriteFaultMix {
 }
 
 /** The user's mix. `longestIsolation` applies unless that limits the length of faults itself. */
-export function writeMixOf(sim: Simulation, mix: FaultMix, longestIsolation = DEFAULT_LONGEST): WriteFaultMix {
+export function writeMixOf(sim: Simulator, mix: FaultMix, longestIsolation = DEFAULT_LONGEST): WriteFaultMix {
   const sparesClients = mix.clients === 0 && sim.clients.length > 0;
   return {
     servers: sim.servers,

@@ -4,9 +4,8 @@ import type { Txn, TxnBody } from '../../base/model/records.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { decodeTxn } from '../../io/wire/txn.ts';
 import type { LogEntry } from '../../zab/entry.ts';
-import { LISTENERS } from '../journal/events.ts';
 import type { ApplicationProbe } from '../probes/fan-out.ts';
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 
 const CLIENT_WRITE = /^client is answered: (?:create|delete|setData|setAcl|multi$)/;
 
@@ -29,7 +28,7 @@ interface Waiter {
 
 /** Counts the application's writes for the faults that wait for one. Waiting adds no event to the run. */
 export class WriteMoments {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #waiters = new Set<Waiter>();
   /** The machines with a replicated write. A client's reply does not say whether it has changed anything. */
   readonly #unanswered = new Set<number>();
@@ -37,7 +36,7 @@ export class WriteMoments {
   #committed: Long = ZXID_NONE;
 
   /** It must be created before the first write, which it would otherwise count when a lagging follower receives it. */
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     this.#sim = sim;
     const probe: Partial<ApplicationProbe> = {
       appending: (server, entries) => this.#appending(server, entries),
@@ -96,7 +95,7 @@ export class WriteMoments {
 
   /** Undefined if the transaction is not a write of the application. */
   #writerOf({ header: { clientId }, body }: Txn): number | undefined {
-    return clientId.isZero() || !changesZnode(body) ? undefined : LISTENERS.get(this.#sim.kernel)!.machineOf(clientId);
+    return clientId.isZero() || !changesZnode(body) ? undefined : this.#sim.kernel.listener!.machineOf(clientId);
   }
 }
 

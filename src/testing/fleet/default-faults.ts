@@ -7,9 +7,8 @@ import {
   type WriteFaultMix,
   writeMixOf,
 } from '../explore/write-faults.ts';
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 import type { Chance } from '../time/chance.ts';
-import { FLEETS } from './fleet.ts';
 
 /*
  * Every election restarts the timeouts of all sessions, so none expires among evenly spread faults, and a restart hides
@@ -46,18 +45,18 @@ const KINDS: readonly Fault['kind'][] = [
 ];
 
 /** The length of a fault that outlasts `node.session`, in ms. The leader rounds an expiry up to a tick. */
-function outlasting(sim: Simulation): number {
+function outlasting(sim: Simulator): number {
   const { minSessionTimeout = 0, maxSessionTimeout = Number.POSITIVE_INFINITY } =
-    FLEETS.get(sim)!.instances[0]?.setup.shared ?? {};
+    sim.fleet!.instances[0]?.setup.shared ?? {};
   const timeout = Math.min(Math.max(DEFAULT_SESSION_TICKS * sim.tickTime, minSessionTimeout), maxSessionTimeout);
   return timeout + sim.tickTime + TAKEOVER;
 }
 
 /** The default duration of a fleet's faults, in ms. */
-export const fleetDuration = (sim: Simulation): number => (PHASES.length + 1) * (outlasting(sim) + MARGIN);
+export const fleetDuration = (sim: Simulator): number => (PHASES.length + 1) * (outlasting(sim) + MARGIN);
 
 /** Draws the faults of a fleet. With `mix.longest` they are spread evenly, like those of static members. */
-export function drawFleetFaults(chance: Chance, sim: Simulation, duration: number, mix: FaultMix = {}): WholeFault[] {
+export function drawFleetFaults(chance: Chance, sim: Simulator, duration: number, mix: FaultMix = {}): WholeFault[] {
   const { kinds = KINDS, density = 1 } = mix;
   const short = drawFaults(chance, sim.servers, duration, { ...mix, kinds, density }, sim.clients.length);
   const writeMix = writeMixOf(sim, { ...mix, kinds }, outlasting(sim));

@@ -16,9 +16,6 @@ export const PLACEMENTS = [1, 2, 3];
 /** The time in which a fleet must recover from any faults, in ms. Discovery and the autopilot do not count in ticks. */
 export const RESTORE_TIME = 120_000;
 
-/** The fleet of each simulation that has one. */
-export const FLEETS = new WeakMap<object, SimFleet>();
-
 /** What surrounds the instances. This library's tests replace parts of it. */
 export interface Surroundings {
   launch?(instance: SimInstance): Launch;

@@ -14,7 +14,7 @@ import { type BackupSettings, resolveBackups } from '../../server/options/backup
 import { type FleetSettings, resolveFleet } from '../../server/options/fleet.ts';
 import { withFleetDefaults } from '../../server/options/forms.ts';
 import { clientOf } from '../../server/options/open-ports.ts';
-import type { Remains } from '../disk/disk.ts';
+import type { Remains } from '../disk/disk-faults.ts';
 import { Violation } from '../probes/probe.ts';
 import { tapTransport } from '../probes/taps.ts';
 import { DATA_DIR, isShutdownWarning, type ServerSetup, SimServer } from '../server.ts';

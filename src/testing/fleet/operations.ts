@@ -1,5 +1,5 @@
 import type { FleetFaultKind, WholeFault } from '../explore/faults.ts';
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 import { Chance } from '../time/chance.ts';
 import type { SimFleet } from './fleet.ts';
 import type { SimInstance } from './instance.ts';
@@ -22,14 +22,14 @@ export interface Supervisor {
  * When the faults end, shutdowns in progress are completed, and the rest of a deployment is cancelled.
  */
 export class Operations {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #fleet: SimFleet;
   readonly #supervisor: Supervisor;
   readonly #chance: Chance;
   readonly #freeAddresses: string[] = [];
   #isBusy = false;
 
-  constructor(sim: Simulation, fleet: SimFleet, supervisor: Supervisor) {
+  constructor(sim: Simulator, fleet: SimFleet, supervisor: Supervisor) {
     this.#sim = sim;
     this.#fleet = fleet;
     this.#supervisor = supervisor;

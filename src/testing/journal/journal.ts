@@ -7,12 +7,12 @@ import type { Activity } from '../../client/session/activity.ts';
 import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { Violation } from '../probes/probe.ts';
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 import type { Kernel } from '../time/kernel.ts';
-import type { Machine } from '../time/machine.ts';
+import type { Owner } from '../time/owner.ts';
 import { formatLine, whoIs } from '../time/trace.ts';
-import { type ApplicationListener, type Holder, LISTENERS } from './events.ts';
 import { brief, type Entry, excerpt } from './excerpt.ts';
+import type { ApplicationListener, Holder } from './listener.ts';
 import { writesOf } from './writes.ts';
 
 /** The least number of entries that are retained. */
@@ -24,7 +24,7 @@ type Holding = Extract<Activity, { readonly lost: AbortSignal }>;
 
 /** Something that a process has not given up yet. */
 interface OpenHold {
-  readonly machine: Machine;
+  readonly machine: Owner;
   readonly kind: Holding['kind'];
   readonly life: number;
   readonly sessionId: Long;
@@ -62,9 +62,9 @@ export class Journal implements ApplicationListener {
   #lastZxid: Long | undefined;
   #count = 0;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     this.#kernel = sim.kernel;
-    LISTENERS.set(sim.kernel, this);
+    sim.kernel.listener = this;
     sim.addProbe({
       applied: (_, txn, tree) => this.#applied(txn, tree),
       stopped: (server) =>
@@ -125,7 +125,7 @@ export class Journal implements ApplicationListener {
     });
   }
 
-  began(machine: Machine, activity: Activity): (() => void) | undefined {
+  began(machine: Owner, activity: Activity): (() => void) | undefined {
     const { path } = activity;
     if (activity.kind === 'run') return this.#ran(machine, path, activity.due.toISOString());
     if (activity.kind === 'hold') this.#acquired(machine, activity, activity.token.toString());
@@ -137,7 +137,7 @@ export class Journal implements ApplicationListener {
     return undefined;
   }
 
-  #ran({ id }: Machine, path: string, due: string): () => void {
+  #ran({ id }: Owner, path: string, due: string): () => void {
     const start = this.#started(id, `${path} ${due}`, `the run of ${path} for ${due}`, due);
     this.#schedules.add(path);
     this.#runs.set(path, start);
@@ -151,7 +151,7 @@ export class Journal implements ApplicationListener {
     this.#lengths[kind] = [...this.#lengths[kind].slice(-4), this.#kernel.now - start.at];
   }
 
-  #acquired(machine: Machine, hold: Holding, token: string): void {
+  #acquired(machine: Owner, hold: Holding, token: string): void {
     const subject = outer(parentOf(hold.path));
     const former = this.#held().find(({ recipe, expiry, takeover }) => recipe === subject && expiry && !takeover);
     const text = `acquires ${subject} with token ${token}`;
@@ -187,13 +187,7 @@ export class Journal implements ApplicationListener {
   }
 
   /** Records how a hold ends. */
-  #follow(
-    machine: Machine,
-    { kind, session, signal, lost }: Holding,
-    recipe: string,
-    name: string,
-    start: Entry,
-  ): void {
+  #follow(machine: Owner, { kind, session, signal, lost }: Holding, recipe: string, name: string, start: Entry): void {
     if (lost.aborted) return;
     const hold: OpenHold = { machine, kind, life: machine.life, sessionId: session.id, recipe, start };
     const note = (text: string): void =>

@@ -32,10 +32,6 @@ export interface Switchboard extends Medium {
 
 /**
  * One side of a connection: the socket of its process, and what the machine does without the process.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class End implements ByteSocket, Sink, Source {
   readonly remote: string;
@@ -223,10 +219,6 @@ export class End implements ByteSocket, Sink, Source {
 
 /**
  * A connection between two machines, from the first attempt until both sides have closed it.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class SimulatedConnection {
   /** The side that connects. */

@@ -85,10 +85,6 @@ interface Traveller {
 
 /**
  * The one-way path from one machine to another.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class Path {
   readonly #defaults: PathSettings;

@@ -1,7 +1,8 @@
 import { Fifo } from '../../base/util/fifo.ts';
 import type { Chance } from '../time/chance.ts';
-import type { Kernel, Owner, Scheduled } from '../time/kernel.ts';
+import type { Kernel, Scheduled } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
+import type { Owner } from '../time/owner.ts';
 import { countFault, drawTime, type NetworkCounts, type NetworkSettings, type Path } from './network-path.ts';
 import { TcpTimers } from './network-timers.ts';
 
@@ -62,10 +63,6 @@ const isRead = ({ kind }: Segment): boolean => kind === 'data' || kind === 'fin'
  * One direction of a connection. Written data is queued until the window has capacity. The network then takes it in
  * segments, which arrive in order, each at its own time. At most one delivery is scheduled at a time, so that a pause
  * cannot reorder them.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class Pipe {
   readonly #medium: Medium;

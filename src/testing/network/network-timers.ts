@@ -33,10 +33,6 @@ export interface Sender {
 /**
  * The retransmission and keep-alive timers of one side of a TCP connection. They run only after packets were dropped,
  * so a healthy connection costs no events.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class TcpTimers {
   readonly #kernel: Kernel;

@@ -1,4 +1,5 @@
 import type { ByteSocket, Listener, SocketHandler, Sockets } from '../../seams/sockets.ts';
+import type { SimulatedNetwork } from '../api/faults.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
@@ -69,7 +70,7 @@ const FIRST_CLIENT_PORT = 32768;
  * The settings may be changed at any time. Servers are named by the ids of their machines. Paths
  * have a direction.
  */
-export class SimNetwork implements Switchboard, NetworkSettings {
+export class SimNetwork implements Switchboard, SimulatedNetwork {
   readonly kernel: Kernel;
   /** Counts of connections, bytes and faults. */
   readonly traffic: NetworkCounts = { connections: 0, bytes: 0, faults: new Map() };
@@ -130,10 +131,6 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     };
   }
 
-  /**
-   * Gives one name to several machines, as round-robin DNS or a headless service does. A later call
-   * replaces the list, which may be empty.
-   */
   alias(name: string, ids: readonly number[]): void {
     this.#aliases.set(name, ids);
   }
@@ -164,19 +161,11 @@ export class SimNetwork implements Switchboard, NetworkSettings {
 
   // ---- faults ----
 
-  /**
-   * Holds back everything that `from` sends to `to`, including connection attempts, until {@link heal}. Nothing is lost
-   * unless the cut lasts longer than `breakAfter`. See also {@link backoff}.
-   */
   cut(from: number, to: number): void {
     this.#count('cut');
     this.#cut(from, to);
   }
 
-  /**
-   * Cuts every path between the groups. With `oneWay`, cuts only those from the first to the
-   * second.
-   */
   partition(
     groupA: readonly number[],
     groupB: readonly number[],
@@ -190,17 +179,12 @@ export class SimNetwork implements Switchboard, NetworkSettings {
       }
   }
 
-  /** Cuts a server off from all others, even from those that are attached later. */
   isolate(id: number): void {
     this.#count('isolate');
     this.#isolated.add(id);
     for (const path of this.#paths.values()) if (path.from === id || path.to === id) this.#cut(path.from, path.to);
   }
 
-  /**
-   * Cuts off what is sent to one port of a server until {@link heal}, as a firewall does. It affects existing
-   * connections and new ones.
-   */
   block(id: number, port: number): void {
     this.#count('blocked port');
     const host = this.#host(id);
@@ -208,10 +192,6 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     this.#applyBlocks(host);
   }
 
-  /**
-   * Ends cuts and slow paths: from one server to another, of one server in both directions, or of
-   * all. Without `to` it also ends slow reading, failing look-ups, and taken and blocked ports.
-   */
   heal(from?: number, to?: number): void {
     if (to === undefined)
       for (const host of this.#hosts.values()) {
@@ -232,10 +212,6 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     }
   }
 
-  /**
-   * Sets the speed and loss of one direction until {@link heal}. Null restores the network's
-   * settings.
-   */
   slow(
     from: number,
     to: number,
@@ -245,7 +221,6 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     this.#path(from, to).override(settings ?? {});
   }
 
-  /** Limits how fast a server reads each of its connections. Null ends the limit. */
   slowReader(id: number, bytesPerMs: number | null): void {
     if (bytesPerMs !== null) this.#count('slow reader');
     const host = this.#host(id);
@@ -253,11 +228,6 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     for (const end of this.#endsAt(host)) end.in.hurry();
   }
 
-  /**
-   * Breaks every connection between two servers, in either direction. Only part of the data in flight arrives. The two
-   * sides then detect the break at different times, or one of them only when it sends. Returns the number of
-   * connections.
-   */
   reset(a: number, b: number): number {
     const broken = [...this.#connections].filter(({ stands, client, server }) => {
       const [from, to] = [client.machine.id, server.machine.id];
@@ -268,22 +238,16 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     return broken.length;
   }
 
-  /**
-   * Makes look-ups of a host's name fail for `ms` or until {@link heal}. Connecting by the name
-   * fails too, and an {@link alias} omits its address.
-   */
   failLookups(hostName: string, ms = Infinity): void {
     for (const host of this.#hosts.values()) if (host.name === hostName) host.unknownUntil = this.kernel.now + ms;
     this.#count('lookup failures');
   }
 
-  /** Lets another process of the machine use the port for `ms` or until {@link heal}. */
   takePort(id: number, port: number, ms = Infinity): void {
     this.#host(id).taken.set(port, this.kernel.now + ms);
     this.#count('port taken');
   }
 
-  /** Gives the machine a new address, as when a container is replaced. Its name resolves to the new one. */
   readdress(id: number, address: string): void {
     this.#host(id).address = address;
     this.#count('new address');

@@ -8,10 +8,10 @@ import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { RunResult } from '../explore/run.ts';
 import { describeMessage } from '../probes/describe.ts';
 import { NoopProbe } from '../probes/probe.ts';
-import type { Simulation } from '../simulation.ts';
+import type { Simulator } from '../simulator.ts';
 import type { Field, Message, Recording, StateChange, Write } from './recording.ts';
 
-/** The line that `Simulation.pause` writes. */
+/** The line that `Simulator.pause` writes. */
 const PAUSE = /^is paused for (\d+) ms$/;
 /** The line that `Nemesis` writes for an injected fault. */
 const FAULT = /^fault: [\d.]+ s: (.* for (\d+) ms.*)$/;
@@ -38,7 +38,7 @@ class Newest<T> {
 
 /** Records what the player shows in addition to the trace: messages, disk writes and server states. */
 export class Recorder extends NoopProbe {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #keep: number;
   readonly #messages: Newest<Mutable<Message>>;
   /** Messages in flight, by sender and receiver. */
@@ -51,7 +51,7 @@ export class Recorder extends NoopProbe {
   readonly #changes: Newest<StateChange>;
 
   /** `keep` is the number of trace lines that are retained, and the minimum number of everything else. */
-  constructor(sim: Simulation, keep: number) {
+  constructor(sim: Simulator, keep: number) {
     super();
     this.#sim = sim;
     this.#keep = keep;

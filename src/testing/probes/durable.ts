@@ -5,10 +5,6 @@ import { NoopProbe } from './probe.ts';
 
 /**
  * The end of each server's durable history, as its storage reported it.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class DurableEnds extends NoopProbe {
   readonly #ends = new Map<number, Long>();

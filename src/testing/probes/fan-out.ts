@@ -16,10 +16,6 @@ const tell = <K extends keyof Probe>(probe: Partial<Probe>, call: K, args: Param
 
 /**
  * Forwards every call to several probes, in order.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class ProbeFanOut implements Probe {
   readonly #members: Partial<Probe>[];

@@ -101,10 +101,6 @@ export type Deed =
 
 /**
  * A probe that ignores every call. Subclasses override the calls that they need.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class NoopProbe implements Probe {
   booted(_server: number): void {}

@@ -1,20 +1,10 @@
 import { afterTurn } from '../../base/util/host-timers.ts';
 import { Heap } from '../../io/async/heap.ts';
+import type { ApplicationListener } from '../journal/listener.ts';
+import type { Owner } from './owner.ts';
 import { type Trace, whoIs } from './trace.ts';
 
 const ENDLESS = 'the test might be awaiting something that never happens, such as a lock that is not released';
-
-/** A process whose events stop with it and wait while it is paused. */
-export interface Owner {
-  /** 0 for the simulation itself, else the id of a server or of a client's machine. */
-  readonly id: number;
-  /** Changes when the process dies, which cancels everything scheduled so far. */
-  readonly life: number;
-  /** Simulated ms before which none of its events happens. */
-  readonly pausedUntil: number;
-  /** Runs an event in the async context of the process, if it has one. */
-  readonly inScope?: ((event: () => void) => void) | undefined;
-}
 
 /** A future event. */
 export interface Scheduled {
@@ -32,10 +22,6 @@ export interface Scheduled {
  * Simulated time and the event queue, ordered by time and then by scheduling order. The microtask queue drains between
  * two events. The queue advances only while a caller is waiting ({@link keepRunning}), so nothing happens between two
  * lines of a test.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class Kernel {
   /** Simulated ms since the beginning. */
@@ -45,6 +31,8 @@ export class Kernel {
   failure: Error | null = null;
   /** Runs `fn` outside the async context of any simulated process. The event loop itself must stay there. */
   outside = (fn: () => void): void => fn();
+  /** Receives what concerns the application, in a run that has a journal. */
+  listener: ApplicationListener | undefined;
   readonly #heap = new Heap<Scheduled>((a, b) => a.at - b.at || a.seq - b.seq);
   #seq = 0;
   #waiting = 0;

@@ -1,5 +1,7 @@
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
-import type { Kernel, Owner, Scheduled } from './kernel.ts';
+import type { SimulatedMachine } from '../api/faults.ts';
+import type { Kernel, Scheduled } from './kernel.ts';
+import type { Owner } from './owner.ts';
 
 /** Wall clock at the beginning of every simulation: 2020-01-01T00:00:00Z. */
 const WALL_EPOCH = 1_577_836_800_000;
@@ -18,11 +20,10 @@ interface Timer {
  * A simulated machine and the process on it: its incarnation, its clock, and whether its event loop is blocked. The
  * machine owns all events of the process, so a crash cancels them all and a pause delays them all.
  */
-export class Machine implements Owner {
+export class Machine implements Owner, SimulatedMachine {
   readonly id: number;
   readonly kernel: Kernel;
   life = 0;
-  /** Whether a process runs on it. */
   up = false;
   /**
    * Whether the process has died and no other has started. Leftover code of its last turn must not set timers for the
@@ -30,10 +31,9 @@ export class Machine implements Owner {
    */
   #isDead = false;
   pausedUntil = 0;
-  /** @internal */
   inScope: ((event: () => void) => void) | undefined;
   #rate = 1;
-  /** @internal The extremes of its clock's rate so far. */
+  /** The extremes of its clock's rate so far. */
   readonly rates = { min: 1, max: 1 };
   /** Own monotonic time at the simulated time `#since`. */
   #base: number;
@@ -67,12 +67,10 @@ export class Machine implements Owner {
     this.onKill.clear();
   }
 
-  /** Blocks its event loop for `ms`. */
   pause(ms: number): void {
     this.pausedUntil = Math.max(this.pausedUntil, this.kernel.now + ms);
   }
 
-  /** From now on its clock runs at `rate` of the true speed. */
   setClockRate(rate: number): void {
     this.#base = this.#now();
     this.#since = this.kernel.now;
@@ -81,7 +79,6 @@ export class Machine implements Owner {
     this.rates.max = Math.max(this.rates.max, rate);
   }
 
-  /** Moves its wall clock, not its monotonic one, by `ms`, back if negative. */
   jumpWall(ms: number): void {
     this.#wallOffset += ms;
   }
@@ -95,7 +92,6 @@ export class Machine implements Owner {
     return this.#base + (this.kernel.now - this.#since) * this.#rate;
   }
 
-  /** This process's time. */
   readonly clock: Clock = {
     now: () => this.#now(),
     wall: () => Math.floor(WALL_EPOCH + this.#now() + this.#wallOffset),
@@ -120,8 +116,6 @@ export class Machine implements Owner {
   /**
    * {@link clock} for the present process alone. After a crash and a restart in one turn, leftover code of the killed
    * process would otherwise continue beside its successor.
-   *
-   * @internal
    */
   processClock(): Clock {
     const { clock, life } = this;

@@ -50,10 +50,6 @@ class Ring {
 /**
  * The record of a run: a digest of every event, and the last lines in readable form. Two runs with the same digest were
  * identical, event for event.
- *
- * Not part of the public API.
- *
- * @internal
  */
 export class Trace {
   readonly #main: Ring;

@@ -176,16 +176,6 @@ export class ZnodeTable {
     return statOf(stats, from, dataLength, stats[from + CHILDREN]);
   }
 
-  /** All words of a znode, starting at {@link at}, in the layout that earlier releases exposed. */
-  page(slot: number): Int32Array {
-    const rest = [ACL_KEY, PARENT, FIRST_CHILD, NEXT, PREVIOUS, CHILDREN, CRC].map((word) => this.get(slot, word));
-    return Int32Array.of(...this.words(slot).subarray(0, STAT_WORDS), ...rest);
-  }
-
-  at(_slot: number): number {
-    return 0;
-  }
-
   /** The row in {@link stats} where the stat words of the znode can be changed. */
   change(slot: number): number {
     const page = this.#pages[slot >>> PAGE_BITS];

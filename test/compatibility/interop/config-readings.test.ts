@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
-import { Op } from '../../../src/index.ts';
+import { Op } from '../../../src/base/model/codes.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
 import { ServerProcess } from '../../unit/cli/server-process.ts';

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createEnsembleNode, ZabError } from 'zab-ensemble';
 import { Counter, Lock } from 'zab-ensemble/recipes';
-import { playerOf, runSeed } from 'zab-ensemble/testing';
+import { explore } from 'zab-ensemble/testing';
 import { octetsFromText } from 'zab-ensemble/wire';
 
 /*
@@ -54,9 +54,11 @@ const callProcedure = (module) =>
   );
 
 async function main() {
-  const simulation = { simulation: { servers: 1 }, duration: 10, faults: [], scenario: async () => {} };
-  const player = await playerOf(await runSeed(1, simulation), simulation);
-  writeFileSync('procedures.mjs', 'export const procedures = { answer: () => ({ operations: [], result: 42 }) };');
+  const scenario = () => Promise.reject(new Error('for the player'));
+  const failing = { simulation: { servers: 1 }, duration: 10, faults: [], scenario };
+  await explore({ ...failing, seeds: 1, stopAtFirst: false, player: 'player', print: () => {} });
+  const player = readFileSync('player/seed-1.html', 'utf8');
+  writeFileSync('procedures.mjs', 'export const procedures = { answer: () => ({ result: 42 }) };');
   const report = {
     inProcess: await serve(false),
     inThread: await serve(true),

@@ -291,7 +291,7 @@ async function main() {
   const lines = [];
   const failed = await explore({
     seeds: 5,
-    player: false,
+    player: 'player',
     print: (line) => lines.push(line),
     faults: [{ at: 100, kind: 'crash', servers: [0] }],
     scenario: async (sim, { duration }) => {
@@ -300,7 +300,7 @@ async function main() {
       await sim.advance(duration);
     },
   }).catch((error) => error);
-  const page = await playerOf(failed.result, { scenario: async () => {} });
+  const page = (await import('node:fs')).readFileSync('player/seed-1.html', 'utf8');
   const script = page.slice(page.lastIndexOf('<script>'));
   // What a compiler has put into the classes must be in the page too.
   const helpers = new Set(script.match(/(?<![\\w.#$])_[a-zA-Z_]\\w*(?=\\()/g));
@@ -314,7 +314,7 @@ async function main() {
 }
 main();
 `;
-const SIMULATION = '{ createSimulation, explore, ExplorationFailed, playerOf, Violation }';
+const SIMULATION = '{ createSimulation, explore, ExplorationFailed, Violation }';
 const SIMULATED = 'x true\n[]\ntrue true seed 1 fails, with 1 fault: TheLeaderLives: true\ntrue NO_NODE\n';
 
 test('an ES module can simulate an ensemble', () => {
@@ -408,13 +408,13 @@ test('the mock timers of node:test can be enabled before the package is loaded',
 });
 
 /** Jest gives a test its own globals and a copy of `process`. */
-const SIMULATED_GLOBALS = `const { runSeed } = require('zab-ensemble/testing');
+const SIMULATED_GLOBALS = `const { replay } = require('zab-ensemble/testing');
 test('simulated globals', async () => {
   const scenario = async (sim) => {
     sim.spawn(1, () => setTimeout(() => Promise.reject(new Error(new Date().toISOString())), 500));
     await sim.advance(1000);
   };
-  const { failure } = await runSeed(1, { simulateGlobals: true, faults: false, scenario });
+  const { failure } = await replay(1, { simulateGlobals: true, faults: false, scenario });
   expect(failure.message).toMatch(/unhandled rejection.*Error: 2020-01-01/);
 });
 `;
@@ -454,21 +454,21 @@ export async function use(session: Session): Promise<Stat | undefined> {
 createEnsembleNode({ id: 'one' });
 `;
   const tests = `import type { EnsembleNode } from 'zab-ensemble';
-import { createSimulation, explore, type Fault, type Probe, type Program, replay, type RunOptions, type RunResult, runSeed, type Simulation, Violation } from 'zab-ensemble/testing';
+import { createSimulation, explore, type Fault, type Program, replay, type RunOptions, type RunResult, type Simulation, Violation } from 'zab-ensemble/testing';
 const work = async ({ node, chance, note }: Program): Promise<void> => note(node.role + chance.between(1, 2));
 const plan: Fault[] = [{ at: 0, kind: 'pause', servers: [0] }];
-const probe: Partial<Probe> = { applied: (server, { header }, tree) => void [server.toFixed(), header.zxid, tree.nodeCount], died: (server) => server };
 const options: RunOptions = { faults: plan, simulation: { ensemble: { tickTime: 100 } }, scenario: async (sim: Simulation) => sim.spawn(1, work) };
 export async function test(): Promise<RunResult> {
   using sim = createSimulation({ seed: 1 });
-  sim.addProbe(probe);
   const node: EnsembleNode = sim.node(1);
   await sim.run(() => node.closed);
   await explore({ ...options, seeds: [1, 2] }).catch((error: unknown) => error instanceof Violation && error.rule);
   return replay(1, options);
 }
+// @ts-expect-error: the insides are hidden
+createSimulation({ seed: 1 }).kernel;
 // @ts-expect-error: there is no such fault
-runSeed(1, { scenario: async () => {}, faults: [{ at: 1, kind: 'crush', servers: [1] }] });
+replay(1, { scenario: async () => {}, faults: [{ at: 1, kind: 'crush', servers: [1] }] });
 `;
   const compilerOptions = {
     module: 'nodenext',

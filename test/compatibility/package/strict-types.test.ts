@@ -43,7 +43,7 @@ const examplesOf = (page: string): { page: string; code: string; extension: stri
   );
 
 // The guide to threads imports this module.
-modules.set(join(root, 'procedures.ts'), 'export const procedures = { next: () => [] };');
+modules.set(join(root, 'procedures.ts'), 'export const procedures = { next: () => {} };');
 
 let compiled: ts.Program | undefined;
 const program = (): ts.Program =>

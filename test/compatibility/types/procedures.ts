@@ -2,7 +2,6 @@ import { expectTypeOf, vi } from 'vitest';
 import {
   type CallOptions,
   connect,
-  connectSession,
   createEnsembleNode,
   createNode,
   type EnsembleNode,
@@ -10,21 +9,18 @@ import {
   type FleetOptions,
   type JoinOptions,
   type JsonOf,
-  type MultiOperation,
   type NodeSession,
   type PortableNodeOptions,
   type Procedure,
   type ProcedureResult,
-  type ProcedureTree,
   type Session,
   type Transaction,
+  ZXID_NONE,
 } from '../../../src/index.ts';
 import { type KeptSession, keepSession, Lock } from '../../../src/recipes/index.ts';
 import { createTestEnsemble } from '../../../src/testing/index.ts';
 
 /* `npm run check` compiles this directory. The exported functions are only compiled, never called. */
-
-const operations: MultiOperation[] = [];
 
 class Point {
   x = 1;
@@ -36,14 +32,13 @@ class Point {
 type Tree = string | Tree[] | { readonly [name: string]: Tree };
 
 export const procedures = {
-  add: (_: ProcedureTree, { a, b = 0 }: { a: number; b?: number }) => ({ operations, result: a + b }),
-  touch: () => operations,
-  greet: (_: ProcedureTree, name?: string) => (name === undefined ? operations : { operations, result: `hi ${name}` }),
-  echo: (_: ProcedureTree, result: unknown) => ({ operations, result }),
-  nested: (_: ProcedureTree, result: Tree) => ({ operations, result }),
-  pair: (_: ProcedureTree, result: readonly [string, number]) => ({ operations, result }),
+  add: (_: Transaction, { a, b = 0 }: { a: number; b?: number }) => ({ result: a + b }),
+  touch: () => {},
+  greet: (_: Transaction, name?: string) => (name === undefined ? undefined : { result: `hi ${name}` }),
+  echo: (_: Transaction, result: unknown) => ({ result }),
+  nested: (_: Transaction, result: Tree) => ({ result }),
+  pair: (_: Transaction, result: readonly [string, number]) => ({ result }),
   lossy: () => ({
-    operations,
     result: {
       date: new Date(0),
       bytes: Uint8Array.of(7),
@@ -54,10 +49,10 @@ export const procedures = {
       missing: undefined,
     },
   }),
-  list: (_: ProcedureTree, names: readonly string[]) => ({ operations, result: names.length }),
-  takesDate: (_: ProcedureTree, { at }: { at: Date }) => ({ operations, result: at.getTime() }),
-  takesBytes: (_: ProcedureTree, bytes: Uint8Array) => ({ operations, result: bytes.length }),
-  takesBigint: (_: ProcedureTree, { id }: { id: bigint }) => ({ operations, result: `${id}` }),
+  list: (_: Transaction, names: readonly string[]) => ({ result: names.length }),
+  takesDate: (_: Transaction, { at }: { at: Date }) => ({ result: at.getTime() }),
+  takesBytes: (_: Transaction, bytes: Uint8Array) => ({ result: bytes.length }),
+  takesBigint: (_: Transaction, { id }: { id: bigint }) => ({ result: `${id}` }),
 };
 export type Procedures = typeof procedures;
 
@@ -114,7 +109,6 @@ export async function typedSources(options: PortableNodeOptions & EnsembleNodeOp
   expectTypeOf((await createEnsembleNode<Procedures>({} as FleetOptions)).session.call).toEqualTypeOf<Typed>();
   expectTypeOf((await createEnsembleNode<Procedures>({} as JoinOptions)).session.call).toEqualTypeOf<Typed>();
   expectTypeOf((await connect<Procedures>('host')).call).toEqualTypeOf<Typed>();
-  expectTypeOf((await connectSession<Procedures>('host', {} as never)).call).toEqualTypeOf<Typed>();
   const kept = keepSession((signal) => connect<Procedures>('host', { signal }));
   expectTypeOf((await kept.ready()).call).toEqualTypeOf<Typed>();
   kept.on('session', ({ call }) => expectTypeOf(call).toEqualTypeOf<Typed>());
@@ -138,7 +132,7 @@ export function subsets(session: Session<Procedures>): void {
 }
 
 export async function untypedCalls(options: EnsembleNodeOptions, name: string): Promise<void> {
-  const node = createEnsembleNode({ ...options, procedures: { ...procedures, inline: (tree) => (tree ? [] : []) } });
+  const node = createEnsembleNode({ ...options, procedures: { ...procedures, inline: (tx) => void tx.set('/a', '') } });
   const sessions = [
     node.session,
     await node.openSession(),
@@ -183,11 +177,11 @@ export class Wrapper implements Pick<Session, 'call'> {
 }
 
 export function mocks(session: Session): Session {
-  vi.spyOn(session, 'call').mockResolvedValue({ results: [], result: 1 });
+  vi.spyOn(session, 'call').mockResolvedValue({ results: [], result: 1, zxid: ZXID_NONE });
   session.call = vi.fn();
   // As for any method, a mock can narrow the parameters.
   return Object.assign(session, {
-    call: async (_: 'add', args?: { a: number }) => ({ results: [], result: args as never }),
+    call: async (_: 'add', args?: { a: number }) => ({ results: [], result: args as never, zxid: ZXID_NONE }),
   } satisfies Partial<Session>);
 }
 
@@ -202,7 +196,7 @@ const transactions = {
   maybe: (tx: Transaction) => (tx.delete('/a') ? { result: new Date() } : undefined),
 };
 
-export async function bothForms(options: EnsembleNodeOptions, node: EnsembleNode, old: Procedure): Promise<void> {
+export async function writes(options: EnsembleNodeOptions, any: Procedure): Promise<void> {
   const all = { ...procedures, ...transactions };
   const { session } = createEnsembleNode<typeof all>({ ...options, procedures: all });
   expectTypeOf((await session.call('count', '/a')).result).toEqualTypeOf<string[]>();
@@ -210,9 +204,9 @@ export async function bothForms(options: EnsembleNodeOptions, node: EnsembleNode
   expectTypeOf((await session.call('maybe')).result).toEqualTypeOf<string | undefined>();
   expectTypeOf((await session.call('add', { a: 1 })).result).toEqualTypeOf<number>();
   session satisfies Session<typeof all>;
-  createEnsembleNode({ ...options, procedures: { old, inline: (tx) => ({ result: tx.set('/a', '').created }) } });
-  // A procedure that only reads can still be tested on any tree.
-  old(node.tree, undefined, {} as never) satisfies object;
+  createEnsembleNode({ ...options, procedures: { any, inline: (tx) => ({ result: tx.set('/a', '').created }) } });
+  // @ts-expect-error: a procedure writes through its transaction
+  createEnsembleNode({ ...options, procedures: { list: () => [{ type: 'delete', path: '/a' }] } });
   // @ts-expect-error: a procedure is synchronous
   createEnsembleNode({ ...options, procedures: { slow: async (tx: Transaction) => void tx.set('/a', '') } });
   // @ts-expect-error: a result goes into `{ result }`

@@ -29,7 +29,7 @@ export function mutated({ file, find, replace }: Change, source = readFileSync(f
 }
 
 /** The checkers. A fault that also affected them would go undetected. */
-const JUDGES = ['src/testing/checks', 'src/testing/clients', 'test'].map((folder) => resolve(folder) + sep);
+const JUDGES = ['src/testing/checks', 'test'].map((folder) => resolve(folder) + sep);
 
 /** Applies the changes for all importers except the checkers, which get the original files. */
 function plant(changes: readonly Change[]): Plugin {

@@ -1,7 +1,7 @@
 import { ZXID_NONE } from '../../../src/base/model/zxid.ts';
 import { tcpTransport } from '../../../src/io/transport/tcp.ts';
 import type { QuorumLink } from '../../../src/seams/transport.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Machine } from '../../../src/testing/time/machine.ts';
 import { Packet, PROTOCOL_VERSION, type QuorumMessage } from '../../../src/zab/messages.ts';
 
@@ -20,7 +20,7 @@ export interface Actor {
  * Connects to a leader as the participant `id`, which must be down, with a FOLLOWERINFO that has accepted nothing. What
  * the leader asks is for the scenario to answer.
  */
-export async function playFollower(sim: Simulation, id: number, leader: number): Promise<Actor> {
+export async function playFollower(sim: Simulator, id: number, leader: number): Promise<Actor> {
   const machine = new Machine(sim.kernel, ACTOR);
   machine.boot();
   const sockets = sim.network.attach(machine, 'actor');

@@ -3,7 +3,8 @@ import { formatZxid } from '../../../src/base/model/zxid.ts';
 import { fileStorage } from '../../../src/io/storage/file-storage.ts';
 import type { SimDisk } from '../../../src/testing/disk/disk.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { ProcessParts, Simulation } from '../../../src/testing/simulation.ts';
+import type { ProcessParts } from '../../../src/testing/simulation-options.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, bringLedBy3, create, files, level, linesOf, names, namesOnDisk, stage } from './kit.ts';
 import { epochFiles, Past, prepareDisk } from './past.ts';
 
@@ -81,7 +82,7 @@ test('ZOOKEEPER-2325, 3056: without its snapshots a server rebuilds the tree fro
  * Server 3 was brought up to /a, of epoch 1, by a snapshot; its log begins with epoch 2, and so might be taken for a
  * whole one. It is down, with as much as 2 has; 1 was away.
  */
-async function logWithoutBeginning(sim: Simulation): Promise<string> {
+async function logWithoutBeginning(sim: Simulator): Promise<string> {
   await bring(sim, 1, 2);
   await create(await sim.openSession(2), '/a');
   await level(sim, 2, 1);

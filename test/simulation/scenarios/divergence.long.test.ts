@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fileStorage } from '../../../src/io/storage/file-storage.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { copyDirectory, OUTSIDE, outsiders, runEpoch, write } from '../sim/outsiders.ts';
 
 const TIMES = { tickTime: 200 };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 
 /* Calls that wait for the earlier ones of their process, and the ends of sessions and nodes. */
 

@@ -5,14 +5,14 @@ import { JuteWriter } from '../../../src/io/wire/jute.ts';
 import type { Sockets } from '../../../src/seams/sockets.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { describeElection } from '../../../src/testing/probes/describe.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Machine } from '../../../src/testing/time/machine.ts';
 import { type Notification, PeerState } from '../../../src/zab/messages.ts';
 import { bring, bringLedBy3, create, level, linesOf, names, stage } from './kit.ts';
 import { Held } from './seen.ts';
 
 /** What servers that follow or lead report about their leader from now on, a line each. */
-function settledVotes(sim: Simulation): string[] {
+function settledVotes(sim: Simulator): string[] {
   const told: string[] = [];
   sim.filterVotes((from, _to, message) => {
     if (message.kind === 'notification' && message.state !== PeerState.LOOKING)
@@ -23,7 +23,7 @@ function settledVotes(sim: Simulation): string[] {
 }
 
 /** Restarts a server that has crashed, and returns the simulated ms until it serves. */
-async function timeToJoin(sim: Simulation, id: number): Promise<number> {
+async function timeToJoin(sim: Simulator, id: number): Promise<number> {
   const began = sim.now;
   await bring(sim, id);
   return sim.now - began;
@@ -155,7 +155,7 @@ const STRANGER = 98;
 class Stranger {
   readonly #sockets: Sockets;
 
-  constructor(readonly sim: Simulation) {
+  constructor(readonly sim: Simulator) {
     const machine = new Machine(sim.kernel, STRANGER);
     machine.boot();
     this.#sockets = sim.network.attach(machine, 'stranger');
@@ -240,7 +240,7 @@ const NONSENSE: readonly (readonly [what: string, bytes: Uint8Array, goesOn: boo
 ];
 
 /** Servers 1 and 2 hold an election with each other, and server 2 wins. `meanwhile` runs while server 1 is LOOKING. */
-async function stillVotes(sim: Simulation, meanwhile: () => Promise<unknown> = async () => {}): Promise<void> {
+async function stillVotes(sim: Simulator, meanwhile: () => Promise<unknown> = async () => {}): Promise<void> {
   sim.crash(2);
   await sim.until(() => sim.node(1).role === 'looking');
   await meanwhile();

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { runSeed } from '../../../src/testing/explore/run.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { bring, bringLedBy3, create, names } from './kit.ts';
 
 const tickTime = 200;

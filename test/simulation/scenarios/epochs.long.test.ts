@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { DiskFault } from '../../../src/testing/disk/disk-faults.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, create, fileText, isPacket, level, linesOf, names, stage } from './kit.ts';
 import type { Seen } from './seen.ts';
 
@@ -14,7 +14,7 @@ import type { Seen } from './seen.ts';
  * Everybody has /a, of epoch 1. Then server 3 is elected repeatedly with 1, and promises itself the epochs 2, 3 and 4,
  * of which nobody hears but `listeners`; and then it dies. Servers 1 and 2 continue in epoch 2.
  */
-async function falseLeader(sim: Simulation, seen: Seen, listeners: readonly number[] = []): Promise<void> {
+async function falseLeader(sim: Simulator, seen: Seen, listeners: readonly number[] = []): Promise<void> {
   await bring(sim, 2, 3);
   await sim.start();
   await create(await sim.openSession(3), '/a');

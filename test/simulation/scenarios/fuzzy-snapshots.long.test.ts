@@ -5,7 +5,7 @@ import { compareZxid } from '../../../src/base/model/zxid.ts';
 import { compareTrees } from '../../../src/testing/checks/compare.ts';
 import type { RecoveredDisk } from '../../../src/testing/explore/disk-check.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 import { bring, create, files, level, onDisk, stage } from './kit.ts';
 import type { Seen } from './seen.ts';
@@ -32,7 +32,7 @@ async function fill(session: Session, between: () => Promise<void>): Promise<voi
 }
 
 interface Saving {
-  readonly sim: Simulation;
+  readonly sim: Simulator;
   readonly seen: Seen;
   /** At server 3, which leads. */
   readonly session: Session;
@@ -185,7 +185,7 @@ test('ZOOKEEPER-3145, 3249: replay over a fuzzy snapshot counts no child twice a
 });
 
 /** What the leader's stream to a server holds beyond the zxid that its SNAP names: paths. */
-function beyondSnap(sim: Simulation, learner: number): { zxid: bigint; paths: string[]; ended: boolean } {
+function beyondSnap(sim: Simulator, learner: number): { zxid: bigint; paths: string[]; ended: boolean } {
   const stream = { zxid: -1n, paths: [] as string[], ended: false };
   const asNumber = (node: ZnodeRecord['mzxid']): bigint => BigInt(node.toString());
   sim.filterSends((_from, to, message) => {

@@ -1,19 +1,20 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import { createSimulation, type SharedOptions, type Simulation } from '../../../src/testing/simulation.ts';
+import type { SharedOptions } from '../../../src/testing/simulation-options.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import { begin, bringLedBy3, create, names } from './kit.ts';
 
 const TICK = 100;
 /** Half of initLimit. */
 const OVERDUE = 5 * TICK;
 
-async function ledBy3(ensemble: SharedOptions = {}): Promise<Simulation> {
+async function ledBy3(ensemble: SharedOptions = {}): Promise<Simulator> {
   const sim = createSimulation({ seed: 1, story: 10_000, ensemble: { tickTime: TICK, syncLimit: 10, ...ensemble } });
   await bringLedBy3(sim);
   return sim;
 }
 
-const told = (sim: Simulation): string => sim.story(10_000);
+const told = (sim: Simulator): string => sim.story(10_000);
 
 test.each(['fast', 'basic'] as const)(
   'a follower with a hung disk serves, sits out a %s election and returns',

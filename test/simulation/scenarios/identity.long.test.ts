@@ -3,7 +3,7 @@ import { makeZxid } from '../../../src/base/model/zxid.ts';
 import { memoryStorage } from '../../../src/io/storage/memory-storage.ts';
 import { backup } from '../../../src/operations/archive/backup.ts';
 import { restore } from '../../../src/operations/archive/restore.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { copyDirectory, newHost, OUTSIDE, Outsider, outsiders, runEpoch, specAt, write } from '../sim/outsiders.ts';
 import { bring } from './kit.ts';
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { Op } from '../../../src/base/model/codes.ts';
 import { decodeTxn } from '../../../src/io/wire/txn.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, create, isPacket, level, linesOf, names, stage } from './kit.ts';
 
 /* Servers that come to a running ensemble, that leave it, and that start again afterwards. */
@@ -11,7 +11,7 @@ import { bring, create, isPacket, level, linesOf, names, stage } from './kit.ts'
 const ensemble = { reconfigEnabled: true, skipAcl: true, standaloneEnabled: false };
 
 /** Ids of the members that a server knows. */
-const membersAt = (sim: Simulation, id: number): string =>
+const membersAt = (sim: Simulator, id: number): string =>
   [...(sim.treeOf(id).getData('/zookeeper/config')?.text() ?? '').matchAll(/^server\.(\d+)=/gm)]
     .map((match) => match[1])
     .join('');

@@ -3,25 +3,26 @@ import { formatZxid } from '../../../src/base/model/zxid.ts';
 import { octetsFromBytes, octetsToText } from '../../../src/base/util/bytes.ts';
 import { type RecoveredDisk, recoverFrom } from '../../../src/testing/explore/disk-check.ts';
 import { packetName } from '../../../src/testing/probes/describe.ts';
-import { createSimulation, type Simulation, type SimulationOptions } from '../../../src/testing/simulation.ts';
+import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import type { ZnodeTree } from '../../../src/tree/tree.ts';
 import type { QuorumMessage } from '../../../src/zab/messages.ts';
 import { Seen } from './seen.ts';
 
 /** A simulation, and what is seen of it; nothing is started. */
-export function stage(options: SimulationOptions): { sim: Simulation; seen: Seen } {
+export function stage(options: SimulationOptions): { sim: Simulator; seen: Seen } {
   const sim = createSimulation(options);
   return { sim, seen: new Seen(sim) };
 }
 
 /** Boots the servers named and waits until all of them serve. */
-export async function bring(sim: Simulation, ...ids: number[]): Promise<void> {
+export async function bring(sim: Simulator, ...ids: number[]): Promise<void> {
   for (const id of ids) sim.restart(id);
   await sim.until(() => ids.every((id) => sim.isUp(id) && sim.node(id).serving));
 }
 
 /** Boots servers 1 to 3 so that 3 leads: two of them decide, and the third follows. */
-export async function bringLedBy3(sim: Simulation): Promise<void> {
+export async function bringLedBy3(sim: Simulator): Promise<void> {
   await bring(sim, 2, 3);
   await bring(sim, 1);
 }
@@ -37,7 +38,7 @@ export function begin(session: Session, path: string): void {
 }
 
 /** Waits until all servers named have what the first one shows, in memory and on disk. */
-export async function level(sim: Simulation, first: number, ...others: number[]): Promise<void> {
+export async function level(sim: Simulator, first: number, ...others: number[]): Promise<void> {
   const { lastZxid } = sim.treeOf(first);
   const isThere = (id: number): boolean =>
     sim.treeOf(id).lastZxid.equals(lastZxid) && sim.durable.of(id).equals(lastZxid);
@@ -48,30 +49,30 @@ const namesIn = (tree: ZnodeTree): string[] =>
   (tree.getChildren('/') ?? []).filter((name) => name !== 'zookeeper').sort();
 
 /** Names of the znodes below the root that a server shows, but for ZooKeeper's own, sorted. */
-export const names = (sim: Simulation, id: number): string[] => namesIn(sim.treeOf(id));
+export const names = (sim: Simulator, id: number): string[] => namesIn(sim.treeOf(id));
 
 /** What a restart would find on a server's disk, were the power to fail now. */
-export function onDisk(sim: Simulation, id: number): RecoveredDisk {
+export function onDisk(sim: Simulator, id: number): RecoveredDisk {
   const found = recoverFrom(sim.disk(id).image());
   if (found.error !== null) throw found.error;
   return found;
 }
 
 /** The same as {@link names}, from disk. */
-export const namesOnDisk = (sim: Simulation, id: number): string[] => namesIn(onDisk(sim, id).tree);
+export const namesOnDisk = (sim: Simulator, id: number): string[] => namesIn(onDisk(sim, id).tree);
 
 /** zxids in the log, behind the snapshot that a restart would begin with. */
-export const zxidsOnDisk = (sim: Simulation, id: number): string[] =>
+export const zxidsOnDisk = (sim: Simulator, id: number): string[] =>
   onDisk(sim, id).entries.map(({ zxid }) => formatZxid(zxid));
 
 /** The text of a file in a server's `version-2`; undefined if there is none. */
-export function fileText(sim: Simulation, id: number, name: string): string | undefined {
+export function fileText(sim: Simulator, id: number, name: string): string | undefined {
   const bytes = sim.disk(id).get(`/data/version-2/${name}`);
   return bytes === undefined ? undefined : octetsToText(octetsFromBytes(bytes)).trim();
 }
 
 /** Names of ZooKeeper's files in a server's `version-2`. */
-export const files = (sim: Simulation, id: number): string[] =>
+export const files = (sim: Simulator, id: number): string[] =>
   sim
     .disk(id)
     .list('/data/version-2')
@@ -90,7 +91,7 @@ export const linesOf = (seen: Seen, pattern: RegExp, from = 0): string[] =>
  * Once: lets the first such packet to a server through, keeps from it all that would come behind, and breaks the link
  * in time for the packet to arrive. Takes the place of another filter. Returns whether that has come to pass.
  */
-export function cutBehind(sim: Simulation, to: number, packet: string): () => boolean {
+export function cutBehind(sim: Simulator, to: number, packet: string): () => boolean {
   let state: 'waiting' | 'cutting' | 'cut' = 'waiting';
   sim.filterSends((from, receiver, message) => {
     if (receiver !== to || state === 'cut') return true;

@@ -3,7 +3,7 @@ import type { MultiOperation } from '../../../src/api/operations.ts';
 import type { Session } from '../../../src/api/session.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { NoopProbe } from '../../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { LogEntry } from '../../../src/zab/entry.ts';
 import type { QuorumMessage } from '../../../src/zab/messages.ts';
 import { bring, create, level, linesOf, names, onDisk, stage } from './kit.ts';
@@ -13,7 +13,7 @@ class Sizes extends NoopProbe {
   logged = 0;
   asked = 0;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     super();
     sim.addProbe(this);
   }

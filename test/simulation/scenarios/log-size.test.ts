@@ -1,17 +1,18 @@
 import { expect, test } from 'vitest';
-import type { SharedOptions, Simulation } from '../../../src/testing/simulation.ts';
+import type { SharedOptions } from '../../../src/testing/simulation-options.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, files, stage } from './kit.ts';
 
 const VALUE = 'x'.repeat(10_000);
 
-async function single(ensemble: SharedOptions): Promise<Simulation> {
+async function single(ensemble: SharedOptions): Promise<Simulator> {
   const { sim } = stage({ seed: 1, servers: 1, ensemble });
   await bring(sim, 1);
   return sim;
 }
 
 /** Writes 10 KB `count` times, to one znode or to new ones. */
-async function write(sim: Simulation, count: number, mode: 'overwrite' | 'create'): Promise<void> {
+async function write(sim: Simulator, count: number, mode: 'overwrite' | 'create'): Promise<void> {
   const session = await sim.node(1).openSession();
   const { path } = await session.create('/a', '', { mode: 'persistentSequential' });
   for (let i = 0; i < count; i++)
@@ -19,7 +20,7 @@ async function write(sim: Simulation, count: number, mode: 'overwrite' | 'create
   await sim.advance(1000);
 }
 
-const snapshots = (sim: Simulation): string[] => files(sim, 1).filter((name) => /^snapshot\.[^0]/.test(name));
+const snapshots = (sim: Simulator): string[] => files(sim, 1).filter((name) => /^snapshot\.[^0]/.test(name));
 
 test('large values trigger snapshots, and old logs are purged', async () => {
   const sim = await single({ snapSizeLimitInKb: 100 });

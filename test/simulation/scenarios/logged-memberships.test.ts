@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, bringLedBy3, create, cutBehind, isPacket, level, names, stage } from './kit.ts';
 import { Held } from './seen.ts';
 
 /* Which quorums a server requires when its history has reconfigurations that it has not seen committed. */
 
-const membersAt = (sim: Simulation, id: number) => sim.node(id).members.servers.map((server) => server.id);
+const membersAt = (sim: Simulator, id: number) => sim.node(id).members.servers.map((server) => server.id);
 
 /** Server 3 leads the voters 1, 2 and 3. Servers 4 and 5 follow without a vote. */
 async function begin(options = {}) {
@@ -32,7 +32,7 @@ async function begin(options = {}) {
 }
 
 /** Servers 1 and 2 are a quorum before and after the membership 3, 4, 5, whose quorum continues without them. */
-async function expectOneLeader(sim: Simulation) {
+async function expectOneLeader(sim: Simulator) {
   sim.crash(3);
   sim.filterSends(null);
   sim.filterVotes(null);

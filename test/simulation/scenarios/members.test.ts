@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Session, ZabError } from '../../../src/index.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bringLedBy3, create, isPacket, names, stage } from './kit.ts';
 
 /*
@@ -9,7 +9,7 @@ import { bringLedBy3, create, isPacket, names, stage } from './kit.ts';
  * 4 follow without a vote.
  */
 
-async function begin(seed: number): Promise<{ sim: Simulation; session: Session }> {
+async function begin(seed: number): Promise<{ sim: Simulator; session: Session }> {
   const { sim } = stage({ seed, servers: 5, ensemble: { tickTime: 500, reconfigEnabled: true, skipAcl: true } });
   await sim.start();
   expect(sim.leader).toBe(5);
@@ -20,10 +20,10 @@ async function begin(seed: number): Promise<{ sim: Simulation; session: Session 
   return { sim, session };
 }
 
-const specs = (sim: Simulation, ...ids: number[]) => sim.specs.filter(({ id }) => ids.includes(id));
+const specs = (sim: Simulator, ...ids: number[]) => sim.specs.filter(({ id }) => ids.includes(id));
 
 /** The participants as each server knows them. */
-const known = (sim: Simulation, ids = sim.servers): string[] =>
+const known = (sim: Simulator, ids = sim.servers): string[] =>
   ids.map((id) => {
     const text = sim.treeOf(id).getData('/zookeeper/config')!.text();
     return [...text.matchAll(/^server\.(\d)=/gm)].map((match) => match[1]).join('');

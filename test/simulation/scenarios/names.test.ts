@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, create, linesOf, names, stage } from './kit.ts';
 import { Held } from './seen.ts';
 
@@ -9,12 +9,12 @@ import { Held } from './seen.ts';
  */
 
 /** Names of all servers fail, or only of some. */
-function failNames(sim: Simulation, ids: readonly number[], ms?: number): void {
+function failNames(sim: Simulator, ids: readonly number[], ms?: number): void {
   for (const id of ids) sim.network.failLookups(`server${id}`, ms);
 }
 
 /** A write at each of these servers is committed; at all that are up, if none is named. */
-async function allWrite(sim: Simulation, ids = sim.servers.filter((id) => sim.isUp(id))): Promise<void> {
+async function allWrite(sim: Simulator, ids = sim.servers.filter((id) => sim.isUp(id))): Promise<void> {
   for (const id of ids) await create(await sim.openSession(id), `/by-${id}`);
 }
 

@@ -4,7 +4,7 @@ import { epochOf } from '../../../src/base/model/zxid.ts';
 import type { Remains as DiskRemains } from '../../../src/testing/disk/disk.ts';
 import type { CrashMoment } from '../../../src/testing/disk/disk-faults.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { some } from '../../support/thorough.ts';
 import { bring, create, fileText, level, names, namesOnDisk, onDisk, stage } from './kit.ts';
 
@@ -41,8 +41,8 @@ const CASES: readonly (readonly [plan: Plan, moment: CrashMoment, kept: DiskRema
 async function atEachStep(
   seed: number,
   [plan, moment, kept]: (typeof CASES)[number],
-  setUp: (sim: Simulation) => Promise<void>,
-  after: (sim: Simulation, remains: Remains) => Promise<void>,
+  setUp: (sim: Simulator) => Promise<void>,
+  after: (sim: Simulator, remains: Remains) => Promise<void>,
 ): Promise<Remains[]> {
   const all: Remains[] = [];
   for (let step = 1; ; step++) {
@@ -71,7 +71,7 @@ async function atEachStep(
  * Server 3 leads epoch 1, and /a is there; server 1 has it if it is to get a DIFF, and nothing but the epoch if it is
  * to get a SNAP.
  */
-async function firstEpoch(sim: Simulation, plan: Plan): Promise<Session> {
+async function firstEpoch(sim: Simulator, plan: Plan): Promise<Session> {
   await bring(sim, 2, 3);
   await bring(sim, 1);
   if (plan === 'SNAP') sim.crash(1);
@@ -82,7 +82,7 @@ async function firstEpoch(sim: Simulation, plan: Plan): Promise<Session> {
 }
 
 /** Epoch 2 has begun, with /b and /c, while server 1 was away. */
-async function missesEpoch2(sim: Simulation, plan: Plan): Promise<void> {
+async function missesEpoch2(sim: Simulator, plan: Plan): Promise<void> {
   await firstEpoch(sim, plan);
   for (const id of [1, 2, 3]) sim.crash(id);
   await bring(sim, 2, 3);

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import { createSimulation, type Simulation } from '../../../src/testing/simulation.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 import { Seen, startOnly } from './seen.ts';
 
 /** Server 3 alone has `/seen` in its log; everybody is down. */
-async function onlyOnServer3(sim: Simulation, seen: Seen): Promise<void> {
+async function onlyOnServer3(sim: Simulator, seen: Seen): Promise<void> {
   await startOnly(sim, [1, 2, 3]);
   expect(sim.leader).toBe(3);
   const session = await sim.openSession(3);

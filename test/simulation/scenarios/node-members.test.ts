@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
 import { epochOf } from '../../../src/base/model/zxid.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { create, isPacket, stage } from './kit.ts';
 
 /* Nodes that change the members themselves: `node.reconfigure` and `node.leave`. */
 
-async function begin(seed: number, servers: number): Promise<{ sim: Simulation; leader: number; follower: number }> {
+async function begin(seed: number, servers: number): Promise<{ sim: Simulator; leader: number; follower: number }> {
   const { sim } = stage({ seed, servers, ensemble: { reconfigEnabled: true } });
   await sim.start();
   const leader = sim.leader as number;
   return { sim, leader, follower: leader === 1 ? 2 : 1 };
 }
 
-const members = (sim: Simulation, id: number): number[] => sim.node(id).members.servers.map((server) => server.id);
+const members = (sim: Simulator, id: number): number[] => sim.node(id).members.servers.map((server) => server.id);
 
 test('a leaving leader is replaced immediately, and the last participant stays', async () => {
   const { sim, leader, follower } = await begin(1, 2);

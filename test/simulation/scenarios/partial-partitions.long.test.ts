@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { ElectionManager } from '../../../src/io/transport/tcp-election.ts';
 import { TcpQuorumLink } from '../../../src/io/transport/tcp-quorum.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 import { begin, create, level, names } from './kit.ts';
 

@@ -5,7 +5,7 @@ import { JuteWriter } from '../../../src/io/wire/jute.ts';
 import { SnapshotFileWriter } from '../../../src/io/wire/snapshot.ts';
 import { encodeTxn } from '../../../src/io/wire/txn.ts';
 import { appendRecord, writeLogHeader } from '../../../src/io/wire/txnlog.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { OPEN_ACL } from '../../../src/tree/acl.ts';
 import { Preparer } from '../../../src/tree/prepare.ts';
 import { ZnodeTree } from '../../../src/tree/tree.ts';
@@ -64,7 +64,7 @@ export const epochFiles = (accepted: number, current: number): PastFile[] => [
  * Puts files into the data directory of a server that has never been started, and tells the checks of the history
  * behind them. Histories may share their beginning.
  */
-export function prepareDisk(sim: Simulation, id: number, files: readonly PastFile[], past: Past): void {
+export function prepareDisk(sim: Simulator, id: number, files: readonly PastFile[], past: Past): void {
   for (const [name, content] of files) sim.disk(id).put(`/data/${name}`, content);
   sim.checks.preload(ZXID_NONE, past.entries);
   sim.checks.forgot(id);

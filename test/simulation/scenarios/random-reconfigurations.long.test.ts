@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { some } from '../../support/thorough.ts';
 import { stage } from './kit.ts';
@@ -8,7 +8,7 @@ import { stage } from './kit.ts';
 /* Changes of the members to any others, while servers crash, connections are cut and every server writes. */
 
 /** Writes at a server, across restarts, and records what was acknowledged. */
-function write(sim: Simulation, id: number, acknowledged: string[]): void {
+function write(sim: Simulator, id: number, acknowledged: string[]): void {
   sim.spawn(id, async ({ node, sleep }) => {
     await node.start();
     const open = () => node.openSession({ timeout: 4000 }).catch(() => null);
@@ -27,7 +27,7 @@ function write(sim: Simulation, id: number, acknowledged: string[]): void {
 }
 
 /** Asks for any of the servers as members, one of them perhaps as an observer. */
-async function change(sim: Simulation, chance: Chance): Promise<void> {
+async function change(sim: Simulator, chance: Chance): Promise<void> {
   const observer = chance.below(5);
   const servers = sim.specs
     .filter(() => chance.below(2) === 0)
@@ -41,7 +41,7 @@ async function change(sim: Simulation, chance: Chance): Promise<void> {
   }
 }
 
-async function disturb(sim: Simulation, chance: Chance): Promise<void> {
+async function disturb(sim: Simulator, chance: Chance): Promise<void> {
   const what = chance.below(5);
   if (what === 0) sim.crash(sim.servers[chance.below(5)], { power: chance.below(2) === 0 });
   else if (what === 1) {

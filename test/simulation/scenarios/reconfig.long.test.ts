@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ServerSpec, Session, ZabError } from '../../../src/index.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, bringLedBy3, create, isPacket, level, linesOf, names, stage } from './kit.ts';
 import { Held } from './seen.ts';
 
@@ -12,13 +12,13 @@ import { Held } from './seen.ts';
 
 const ensemble = { reconfigEnabled: true, skipAcl: true, standaloneEnabled: false };
 
-const specs = (sim: Simulation, ...ids: number[]): ServerSpec[] => sim.specs.filter(({ id }) => ids.includes(id));
+const specs = (sim: Simulator, ...ids: number[]): ServerSpec[] => sim.specs.filter(({ id }) => ids.includes(id));
 
-const membersAt = (sim: Simulation, id: number): number[] => sim.node(id).members.servers.map((server) => server.id);
+const membersAt = (sim: Simulator, id: number): number[] => sim.node(id).members.servers.map((server) => server.id);
 
 async function begin(
   seed: number,
-): Promise<{ sim: Simulation; session: Session; seen: ReturnType<typeof stage>['seen'] }> {
+): Promise<{ sim: Simulator; session: Session; seen: ReturnType<typeof stage>['seen'] }> {
   const { sim, seen } = stage({ seed, ensemble });
   await bringLedBy3(sim);
   const session = await sim.openSession(3, { timeout: 60_000 });

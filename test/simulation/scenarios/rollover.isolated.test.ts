@@ -2,7 +2,7 @@ import { beforeEach, expect, test, vi } from 'vitest';
 import type { Session } from '../../../src/api/session.ts';
 import { counterOf, epochOf, formatZxid, makeZxid } from '../../../src/base/model/zxid.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { begin, bring, create, level, linesOf, onDisk, stage } from './kit.ts';
 
 /*
@@ -38,7 +38,7 @@ async function useUp(session: Session): Promise<void> {
 }
 
 /** No server has ever had this, in its tree or on its disk. */
-function expectNoCarry(sim: Simulation): void {
+function expectNoCarry(sim: Simulator): void {
   for (const id of sim.servers) {
     for (const { zxid } of onDisk(sim, id).entries) {
       expect(counterOf(zxid)).toBeLessThanOrEqual(0xfffffffe);

@@ -6,7 +6,7 @@ import { formatZxid } from '../../../src/base/model/zxid.ts';
 import type { Recovered } from '../../../src/seams/storage.ts';
 import { describeMessage, describeTxn } from '../../../src/testing/probes/describe.ts';
 import { type Deed, NoopProbe } from '../../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { LogEntry } from '../../../src/zab/entry.ts';
 import type { QuorumMessage } from '../../../src/zab/messages.ts';
 
@@ -26,7 +26,7 @@ export type Sight = string | RegExp;
 export class Seen extends NoopProbe {
   readonly lines: string[] = [];
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     super();
     sim.addProbe(this);
   }
@@ -140,7 +140,7 @@ export class Held {
  * Starts only these servers and waits until they serve: the highest id leads, if none of them knows more than the
  * others.
  */
-export async function startOnly(sim: Simulation, ids: readonly number[]): Promise<void> {
+export async function startOnly(sim: Simulator, ids: readonly number[]): Promise<void> {
   for (const id of ids) sim.restart(id);
   await sim.settled();
 }

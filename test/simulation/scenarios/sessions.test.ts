@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Session, SessionOptions } from '../../../src/api/session.ts';
 import { sessionPassword } from '../../../src/client/session/session-id.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import {
   begin,
   bring,
@@ -32,7 +32,7 @@ const TIMEOUT = 4000;
 const resume = (id: Long): SessionOptions => ({ timeout: TIMEOUT, resume: { id, password: sessionPassword(id) } });
 
 /** The one session that a server shows. */
-function sessionAt(sim: Simulation, id: number): Long {
+function sessionAt(sim: Simulator, id: number): Long {
   const [session, ...others] = [...sim.treeOf(id).sessions.values()];
   expect(others).toEqual([]);
   return session.id;
@@ -48,7 +48,7 @@ const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
 /**
  * Server 3 leads, and a session at server 1 is created, of which server 1 does not know yet: the message to it is held.
  */
-async function openingAt1(sim: Simulation): Promise<{ opening: Promise<Session>; id: Long; held: Held }> {
+async function openingAt1(sim: Simulator): Promise<{ opening: Promise<Session>; id: Long; held: Held }> {
   await bringLedBy3(sim);
   expect(sim.leader).toBe(3);
   const held = new Held();

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import { createSimulation, type Simulation, type SimulationOptions } from '../../../src/testing/simulation.ts';
+import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 import { bringLedBy3, create } from './kit.ts';
 
@@ -8,11 +9,11 @@ const TIMEOUT = 600;
 /** One more heartbeat, and an election that does not wait for `finalizeWait`. */
 const FAILOVER = 1.2 * TIMEOUT + 100;
 
-const simulation = (options: Partial<SimulationOptions> = {}): Simulation =>
+const simulation = (options: Partial<SimulationOptions> = {}): Simulator =>
   createSimulation({ seed: 1, ensemble: { leaderTimeout: TIMEOUT }, ...options });
 
 /** The others see this `leaderTimeout` of the server. Undefined: none, as of Apache ZooKeeper. */
-function announce(sim: Simulation, id: number, leaderTimeout: number | undefined): void {
+function announce(sim: Simulator, id: number, leaderTimeout: number | undefined): void {
   sim.filterVotes((from, _to, message, send) => {
     if (from !== id || message.kind !== 'notification') return true;
     send({ ...message, extension: { ...message.extension, leaderTimeout } });
@@ -21,7 +22,7 @@ function announce(sim: Simulation, id: number, leaderTimeout: number | undefined
 }
 
 /** Cuts off the leader. Returns how long it takes until all others serve with a new one, ms. */
-async function failover(sim: Simulation): Promise<number> {
+async function failover(sim: Simulator): Promise<number> {
   const [old, since] = [sim.leader!, sim.now];
   sim.isolate(old);
   await sim.until(() => sim.leader !== old && sim.servers.every((id) => id === old || sim.serves(id, sim.leader!)));

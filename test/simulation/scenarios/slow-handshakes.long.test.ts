@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tcpTransport } from '../../../src/io/transport/tcp.ts';
 import { addressedAuth } from '../../../src/operations/fleet/sockets.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { outsiders, write } from '../sim/outsiders.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { some } from '../../support/thorough.ts';
 import { begin, create, isPacket } from './kit.ts';
 

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { StateSink } from '../../../src/operations/archive/state-sink.ts';
-import { REPLICAS } from '../../../src/testing/server.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { ExactSnapshot } from '../../../src/tree/exact-snapshot.ts';
 import { begin, create, isPacket, level, names } from './kit.ts';
 
@@ -181,7 +180,7 @@ test.each([
   await sim.until(() => sim.node(source).serving && sim.node(current[0]).serving);
   const { leader, now } = sim;
   const follower = leader === source ? current[0] : source;
-  const replica = REPLICAS.get(sim.machine(leader));
+  const replica = sim.replicaOf(leader);
   const [backup, sink] = [new ExactSnapshot(replica.tree), new StateSink(replica.tree.digestOn)];
   sink.begin(backup.zxid, backup.head);
   for (let batch = backup.next(); batch.length > 0; batch = backup.next()) sink.nodes(batch);

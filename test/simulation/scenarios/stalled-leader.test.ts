@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 
 /** The protocol's time must include a stall, even if input arrives before the timer that detects it. */

@@ -3,7 +3,7 @@ import { makeZxid } from '../../../src/base/model/zxid.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { describeMessage } from '../../../src/testing/probes/describe.ts';
 import type { SendFilter } from '../../../src/testing/probes/taps.ts';
-import { createSimulation, type Simulation } from '../../../src/testing/simulation.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import { Packet, type QuorumMessage } from '../../../src/zab/messages.ts';
 import { ACTOR, playFollower } from './actor.ts';
 import { bringLedBy3, linesOf } from './kit.ts';
@@ -16,7 +16,7 @@ import { Held, Seen, startOnly } from './seen.ts';
  */
 
 interface Late {
-  readonly sim: Simulation;
+  readonly sim: Simulator;
   readonly seen: Seen;
   /** ACKs of server 2 that are withheld. */
   readonly acks: Held;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import {
   beganAnew,
   begin,
@@ -54,7 +54,7 @@ test('ZOOKEEPER-2355: a DIFF that is interrupted before its proposals is resent,
  * Server 1 of five ends at /old; 5, which has a tail of its own, is brought back by a snapshot, and leads the epoch
  * after that.
  */
-async function holeIn5(sim: Simulation): Promise<void> {
+async function holeIn5(sim: Simulator): Promise<void> {
   await bring(sim, 3, 4, 5);
   await bring(sim, 1, 2);
   const session = await sim.openSession(5);
@@ -90,7 +90,7 @@ test('ZOOKEEPER-2846: a leader that was itself synchronised by a snapshot does n
 });
 
 /** Server 1 has nothing, 2 and 3 have /a; 3 leads, and what follows its snapshot never gets to 1. */
-async function snapshotWithoutNewLeader(sim: Simulation): Promise<void> {
+async function snapshotWithoutNewLeader(sim: Simulator): Promise<void> {
   await bring(sim, 2, 3);
   await create(await sim.openSession(3), '/a', '/b');
   await level(sim, 3, 2);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Session } from '../../../src/api/session.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, bringLedBy3, level, linesOf, stage } from './kit.ts';
 import type { Seen } from './seen.ts';
 
@@ -16,7 +16,7 @@ const text = async (session: Session): Promise<string> => (await session.getData
  * Server 5 of five believes that it still leads, with 4; the others follow 3 and have written 'new'. Returns a session
  * at the server `at`.
  */
-async function deposed(at: number): Promise<{ sim: Simulation; seen: Seen; session: Session }> {
+async function deposed(at: number): Promise<{ sim: Simulator; seen: Seen; session: Session }> {
   const { sim, seen } = stage({ seed: 1675, servers: 5 });
   await bring(sim, 3, 4, 5);
   await bring(sim, 1, 2);

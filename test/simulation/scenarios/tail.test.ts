@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import {
   beganAnew,
   begin,
@@ -25,7 +25,7 @@ const EPOCH_1 = ['0x100000001', '0x100000002', '0x100000003'];
  * Server 3 leads epoch 1: a session and /a, /b are everywhere, and then it logs /lost as 0x100000004 (and more) that no
  * follower receives.
  */
-async function tailOn3(sim: Simulation, lost: readonly string[] = ['/lost']): Promise<void> {
+async function tailOn3(sim: Simulator, lost: readonly string[] = ['/lost']): Promise<void> {
   await bring(sim, 2, 3);
   await bring(sim, 1);
   expect(sim.leader).toBe(3);
@@ -42,7 +42,7 @@ async function tailOn3(sim: Simulation, lost: readonly string[] = ['/lost']): Pr
 }
 
 /** The same, and then all are killed. */
-async function tailAndCrash(sim: Simulation, lost?: readonly string[]): Promise<void> {
+async function tailAndCrash(sim: Simulator, lost?: readonly string[]): Promise<void> {
   await tailOn3(sim, lost);
   for (const id of [1, 2, 3]) sim.crash(id, { power: true });
   sim.heal();

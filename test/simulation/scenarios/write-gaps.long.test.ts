@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ServerSpec, Session } from '../../../src/index.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { bring, stage } from './kit.ts';
 
 /*
@@ -17,7 +17,7 @@ class Writer {
   #last: number;
 
   constructor(
-    readonly sim: Simulation,
+    readonly sim: Simulator,
     readonly session: Session,
   ) {
     this.#last = sim.now;

@@ -1,7 +1,7 @@
 import { tcpTransport } from '../../../src/io/transport/tcp.ts';
 import type { Clock } from '../../../src/seams/clock.ts';
 import type { QuorumLinkHandler, Transport } from '../../../src/seams/transport.ts';
-import type { ProcessParts } from '../../../src/testing/simulation.ts';
+import type { ProcessParts } from '../../../src/testing/simulation-options.ts';
 import type { QuorumMessage } from '../../../src/zab/messages.ts';
 
 const WINDOW = 0.1;

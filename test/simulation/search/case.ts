@@ -2,7 +2,8 @@ import { ZabError } from '../../../src/base/model/errors.ts';
 import { asError } from '../../../src/base/util/assert.ts';
 import { ProcessDied } from '../../../src/testing/awaitable.ts';
 import { finale, together } from '../../../src/testing/explore/finale.ts';
-import { createSimulation, type Simulation, Violation } from '../../../src/testing/simulation.ts';
+import { Violation } from '../../../src/testing/probes/probe.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import { FAULTS, type FaultName } from './faults.ts';
 import { SITUATIONS, type SituationName } from './situations.ts';
 import { type Step, watchSteps } from './steps.ts';
@@ -56,7 +57,7 @@ export async function runCase(searched: Case, story = 0): Promise<Outcome> {
   return { steps, failure, story: sim.story(story) };
 }
 
-async function play(sim: Simulation, { situation, faults }: Case, steps: Step[]): Promise<void> {
+async function play(sim: Simulator, { situation, faults }: Case, steps: Step[]): Promise<void> {
   const { prepare, outage } = SITUATIONS[situation];
   const operation = await prepare(sim);
   const count = { begun: 0, ended: 0 };
@@ -101,7 +102,7 @@ async function play(sim: Simulation, { situation, faults }: Case, steps: Step[])
 }
 
 /** A call may fail, but only with a typed error, and it must end in time. */
-async function succeeds(sim: Simulation, call: Promise<unknown>, within: number): Promise<boolean> {
+async function succeeds(sim: Simulator, call: Promise<unknown>, within: number): Promise<boolean> {
   let hasSucceeded: boolean | undefined;
   call.then(
     () => (hasSucceeded = true),

@@ -1,23 +1,22 @@
 import { IDENTITY_FILE } from '../../../src/io/storage/layout.ts';
-import { FLEETS } from '../../../src/testing/fleet/fleet.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 /**
  * Hits server `id`, and resolves when the fault has ended. `outage` is long enough for the others to give the server up,
  * in ms.
  */
-type Fault = (sim: Simulation, id: number, outage: number) => Promise<void>;
+type Fault = (sim: Simulator, id: number, outage: number) => Promise<void>;
 
-const others = (sim: Simulation, id: number): number[] => sim.servers.filter((other) => other !== id);
+const others = (sim: Simulator, id: number): number[] => sim.servers.filter((other) => other !== id);
 
 /** An instance of a fleet can have been deleted during the fault. */
-function restart(sim: Simulation, id: number): void {
+function restart(sim: Simulator, id: number): void {
   if (sim.servers.includes(id)) sim.restart(id);
 }
 
 /** Whether a fleet could lose its quorum or its data with this disk. */
-export function isNeeded(sim: Simulation, id: number): boolean {
-  const { instances, memberships } = FLEETS.get(sim)!;
+export function isNeeded(sim: Simulator, id: number): boolean {
+  const { instances, memberships } = sim.fleet!;
   const kept = instances.filter((instance) => instance.id !== id);
   // Until a fleet is founded from it, a single server's data has no other copy.
   const identity = sim.disk(id).get(`/data/version-2/${IDENTITY_FILE}`) ?? [];

@@ -1,6 +1,6 @@
 import type { Session } from '../../../src/api/session.ts';
-import { FLEETS } from '../../../src/testing/fleet/fleet.ts';
-import type { Simulation, SimulationOptions } from '../../../src/testing/simulation.ts';
+import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { addBackup, MemoryStore, useBackups, withSingleServer } from '../../unit/operations/fleet/data.ts';
 import { batchingTransport } from './batching.ts';
 import { isNeeded } from './faults.ts';
@@ -10,7 +10,7 @@ export interface Situation {
   /** How long a lasting fault takes, in ms. */
   readonly outage: number;
   /** Runs without faults, and returns the operation whose steps are searched. */
-  prepare(sim: Simulation): Promise<() => Promise<unknown>>;
+  prepare(sim: Simulator): Promise<() => Promise<unknown>>;
 }
 
 const STATIC = {
@@ -25,7 +25,7 @@ const FLEET = { replaceAfter: 2000 };
 const FLEET_OUTAGE = 3000;
 
 /** Server 3 leads the voters 1, 2 and 3, and server 4 follows without a vote. Returns a session at the leader. */
-async function startStatic(sim: Simulation): Promise<Session> {
+async function startStatic(sim: Simulator): Promise<Session> {
   for (const id of [2, 3]) sim.restart(id);
   await sim.settled();
   sim.addServer({ id: 4 });
@@ -34,13 +34,13 @@ async function startStatic(sim: Simulation): Promise<Session> {
 }
 
 /** Changes the voters, with another write in flight. */
-const change = (sim: Simulation, session: Session, ...voters: number[]): Promise<unknown> =>
+const change = (sim: Simulator, session: Session, ...voters: number[]): Promise<unknown> =>
   Promise.all([
     session.reconfigure({ servers: sim.specs.filter(({ id }) => voters.includes(id)) }),
     session.create(`/voters-${voters.join('')}`, ''),
   ]);
 
-const startAll = (sim: Simulation) => async (): Promise<void> => {
+const startAll = (sim: Simulator) => async (): Promise<void> => {
   for (const id of sim.servers) sim.restart(id);
 };
 
@@ -104,11 +104,11 @@ export const SITUATIONS = {
     outage: FLEET_OUTAGE,
     async prepare(sim) {
       await sim.start();
-      await FLEETS.get(sim)!.restored();
+      await sim.fleet!.restored();
       const leader = sim.leader!;
       return async () => {
         await sim.shutdown(leader);
-        const { hasShutdownWarning, error } = FLEETS.get(sim)!.all.get(leader)!;
+        const { hasShutdownWarning, error } = sim.fleet!.all.get(leader)!;
         if ((!hasShutdownWarning && error === null) || !isNeeded(sim, leader)) sim.removeServer(leader);
       };
     },

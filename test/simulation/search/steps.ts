@@ -1,6 +1,6 @@
 import { formatZxid } from '../../../src/base/model/zxid.ts';
 import { packetName } from '../../../src/testing/probes/describe.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 
 /** An event in which a server exchanges a quorum packet other than PING, changes its role or stores something. */
@@ -16,7 +16,7 @@ export interface Step {
 const STORES = /^(write .*\/log\.|rename |syncDir )/;
 
 /** Calls `listener` during each step of the present servers. */
-export function watchSteps(sim: Simulation, listener: (step: Step) => void): void {
+export function watchSteps(sim: Simulator, listener: (step: Step) => void): void {
   let lastEvent = -1;
   const step = (server: number, text: string): void => {
     const { events } = sim.kernel.trace;

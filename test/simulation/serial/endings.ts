@@ -1,4 +1,4 @@
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
 import type { Instance } from './caller.ts';
 
@@ -9,9 +9,9 @@ const OVERRUN = 5000;
 export class Endings {
   /** Each lasts from its cause until the leader has closed the session, and the instance has another. */
   readonly #all: { readonly instance: Instance; readonly over: Promise<void>; endedAt: number }[] = [];
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     this.#sim = sim;
   }
 

@@ -1,4 +1,4 @@
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Caller, type Instance, type Stage } from './caller.ts';
 import { lock, underLock } from './calls/locks.ts';
 import * as maps from './calls/maps.ts';
@@ -44,7 +44,7 @@ const EXPIRIES = 90_000;
  *   the end of its session.
  */
 export async function runEpisode(
-  sim: Simulation,
+  sim: Simulator,
   instances: readonly Instance[],
   faults: Faults,
   number: number,

@@ -1,4 +1,4 @@
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
 import type { ClockStep } from './history.ts';
 
@@ -17,13 +17,13 @@ export class Faults {
   readonly clockSteps: ClockStep[] = [];
   /** A server without an application, if there is one. Only it crashes. */
   readonly bare: number | undefined;
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #chance: Chance;
   /** The server whose clock can be wrong. */
   readonly #odd: number;
   #oddOffset = 0;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     const chance = sim.chance.fork('faults');
     const [odd, bare] = chance.shuffle(sim.servers);
     this.#sim = sim;

@@ -1,6 +1,6 @@
 import { keepSession } from '../../../src/recipes/index.ts';
 import type { OwnRunOptions } from '../../../src/testing/explore/run.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { type Instance, MAX_REQUEST_BYTES } from './caller.ts';
 import { runEpisode } from './episode.ts';
@@ -40,12 +40,12 @@ export function recipes(seed: number): OwnRunOptions {
   };
 }
 
-const inProcess = (sim: Simulation, id: number): Promise<Instance> =>
+const inProcess = (sim: Simulator, id: number): Promise<Instance> =>
   new Promise((resolve) =>
     sim.spawn(id, ({ node, sleep }) => resolve({ id, name: `server${id}`, node, session: node.session, sleep })),
   );
 
-const remote = (sim: Simulation, isKept: boolean): Promise<Instance> =>
+const remote = (sim: Simulator, isKept: boolean): Promise<Instance> =>
   new Promise((resolve) =>
     sim.client().spawn(async ({ client: id, name, connect, clock, sleep }) => {
       const open = () => connect({ timeout: isKept ? 20_000 : 60_000, maxRequestBytes: MAX_REQUEST_BYTES });

@@ -1,4 +1,4 @@
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { Caller, Stage } from './caller.ts';
 
 const VOLLEYS = 12;
@@ -11,7 +11,7 @@ const VOLLEYS = 12;
  * leader stalls for between one and two timeouts.
  */
 export async function actInVolleys(
-  sim: Simulation,
+  sim: Simulator,
   callers: readonly Caller[],
   { chance }: Stage,
   drawAction: () => (caller: Caller) => Promise<unknown>,

@@ -2,17 +2,18 @@ import { tcpTransport } from '../../../src/io/transport/tcp.ts';
 import type { Sockets } from '../../../src/seams/sockets.ts';
 import { together } from '../../../src/testing/explore/finale.ts';
 import type { RunControl } from '../../../src/testing/explore/run.ts';
-import { drawOptions } from '../../../src/testing/explore/vary.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';
-import type { ProcessParts, SharedOptions, Simulation } from '../../../src/testing/simulation.ts';
+import type { ProcessParts, SharedOptions } from '../../../src/testing/simulation-options.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { copyDirectory, type Host, newHost, OUTSIDE, Outsider, outsiders, runEpoch, specAt } from './outsiders.ts';
 import { type Plan, proof, type Variation } from './proof.ts';
+import { drawOptions } from './vary.ts';
 
 /* Plans in which one member loses its disk or its address, at the worst moment. */
 
 interface Scene {
-  readonly sim: Simulation;
+  readonly sim: Simulator;
   readonly chance: Chance;
   readonly control: RunControl;
   /** What all members have in common. */
@@ -55,10 +56,10 @@ function accident(script: (scene: Scene) => Promise<void>, variation: Variation 
   };
 }
 
-const ticks = (sim: Simulation, count: number): Promise<void> => sim.advance(count * sim.tickTime);
+const ticks = (sim: Simulator, count: number): Promise<void> => sim.advance(count * sim.tickTime);
 
 /** Kills the leader, which is restarted, and waits for a later epoch. */
-async function forceElection(sim: Simulation): Promise<void> {
+async function forceElection(sim: Simulator): Promise<void> {
   await sim.until(() => sim.leader !== undefined);
   const { epoch, id } = sim.node(sim.leader!);
   sim.crash(id);

@@ -1,6 +1,6 @@
 import type { Session } from '../../../src/api/session.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { narrow, reboot, rounds, TICK } from './plan-kit.ts';
 import type { Plan } from './proof.ts';
@@ -33,7 +33,7 @@ async function checkOrder({ results }: ReturnType<typeof flood>, mayFail: boolea
 }
 
 /** WaitFree: a burst neither ends the epoch nor makes another session wait for it. */
-async function burst(sim: Simulation, chance: Chance, leader: number): Promise<void> {
+async function burst(sim: Simulator, chance: Chance, leader: number): Promise<void> {
   const at = chance.pick(sim.servers);
   const flooder = await sim.openSession(at);
   const others = sim.servers.filter((id) => id !== at);
@@ -52,7 +52,7 @@ async function burst(sim: Simulation, chance: Chance, leader: number): Promise<v
 }
 
 /** The flooder's server loses its link. SessionOrder: no write of the burst takes effect after a later sync. */
-async function interruptedBurst(sim: Simulation, chance: Chance, leader: number, [at]: number[]): Promise<void> {
+async function interruptedBurst(sim: Simulator, chance: Chance, leader: number, [at]: number[]): Promise<void> {
   const flooder = await sim.openSession(at);
   const { path } = await flooder.create('/burst-', '', { mode: 'ephemeralSequential' });
   const load = flood(flooder, path, BURST);
@@ -76,7 +76,7 @@ async function interruptedBurst(sim: Simulation, chance: Chance, leader: number,
 }
 
 /** NoHang: the calls of a round are answered. */
-async function bounded(sim: Simulation, round: Promise<void>): Promise<void> {
+async function bounded(sim: Simulator, round: Promise<void>): Promise<void> {
   const timer = sim.clock.setTimer(100 * TICK, () =>
     sim.kernel.fail(new Violation('NoHang', 'a burst is not answered')),
   );

@@ -4,8 +4,8 @@ import type { Txn, TxnBody } from '../../../src/base/model/records.ts';
 import { formatZxid, ZXID_NONE } from '../../../src/base/model/zxid.ts';
 import { decodeTxn } from '../../../src/io/wire/txn.ts';
 import { type Proposal, RESTORE } from '../../../src/testing/checks/proposal.ts';
-import { isWithin } from '../../../src/testing/clients/reference.ts';
 import type { ZnodeTree } from '../../../src/tree/tree.ts';
+import { isWithin } from '../workload/reference.ts';
 
 /** The data of znodes by path, as byte strings. */
 export type Content = ReadonlyMap<string, string | null>;

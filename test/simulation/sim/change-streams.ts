@@ -3,13 +3,12 @@ import type { ChangeSet, ZnodeChange } from '../../../src/api/changes.ts';
 import { ZabError } from '../../../src/base/model/errors.ts';
 import { compareZxid, formatZxid, maxZxid, ZXID_NONE } from '../../../src/base/model/zxid.ts';
 import { octetsFromBytes } from '../../../src/base/util/bytes.ts';
-import { COMMITTED } from '../../../src/testing/checks/all.ts';
-import { isWithin, parentOf } from '../../../src/testing/clients/reference.ts';
 import type { RunOptions } from '../../../src/testing/explore/run.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';
 import type { Program } from '../../../src/testing/program.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
+import { isWithin, parentOf } from '../workload/reference.ts';
 import { type Change, ChangeHistory, type Commit, isOwn } from './change-history.ts';
 import { drawChanges, drawDepositions, drawMix } from './fault-plans.ts';
 import { proof } from './proof.ts';
@@ -61,7 +60,7 @@ interface Consumer {
 }
 
 export class Streams {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #history: ChangeHistory;
   readonly #positions: Pick<ChangeSet, 'zxid' | 'position'>[] = [];
   /** The stream of each server that is never left. */
@@ -72,9 +71,9 @@ export class Streams {
   readonly #counts = new Map<string, number>();
   #isQuiet = false;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     this.#sim = sim;
-    this.#history = new ChangeHistory(COMMITTED.get(sim.checks)!);
+    this.#history = new ChangeHistory(sim.checks.committed);
     const saved = (server: number, zxid: Long): void =>
       void this.#saved.set(server, [...(this.#saved.get(server) ?? []).filter((other) => !other.eq(zxid)), zxid]);
     sim.addProbe({

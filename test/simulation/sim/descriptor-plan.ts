@@ -1,5 +1,5 @@
 import { fileStorage } from '../../../src/io/storage/file-storage.ts';
-import type { ProcessParts } from '../../../src/testing/simulation.ts';
+import type { ProcessParts } from '../../../src/testing/simulation-options.ts';
 import { withShortages } from '../../unit/io/storage/descriptor-shortage.ts';
 import { type Plan, proof } from './proof.ts';
 

@@ -1,5 +1,5 @@
 import { Violation } from '../../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { REACHABILITY_TIMEOUT } from '../../../src/zab/election/reachability.ts';
 import { grayMinority, majorityCommits, slowDown } from './majority-commits.ts';
 import { narrow, reboot, rounds, TICK } from './plan-kit.ts';
@@ -68,7 +68,7 @@ export const slowEnsembles: Plan = narrow({
 const LEADER_TIMEOUT = 3 * TICK;
 
 /** NoNeedlessElection: nobody stops serving during `fault`, although it lasts longer than `leaderTimeout`. */
-async function undisturbed(sim: Simulation, what: string, fault: () => void): Promise<void> {
+async function undisturbed(sim: Simulator, what: string, fault: () => void): Promise<void> {
   const stop = sim.always(`NoNeedlessElection (${what})`, () => sim.servers.every((id) => sim.node(id).serving));
   fault();
   await sim.advance(4 * LEADER_TIMEOUT);

@@ -1,7 +1,8 @@
 import { ZabError } from '../../../src/base/model/errors.ts';
 import { ProcessDied } from '../../../src/testing/awaitable.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';
-import type { SharedOptions, Simulation } from '../../../src/testing/simulation.ts';
+import type { SharedOptions } from '../../../src/testing/simulation-options.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
 
 /** The longest wait of a looking server before it repeats its vote, ms. */
@@ -12,7 +13,7 @@ const RESEND = 2000;
  * meanwhile.
  */
 export async function majorityCommits(
-  sim: Simulation,
+  sim: Simulator,
   majority: readonly number[],
   bound: number,
   despite: string,
@@ -41,7 +42,7 @@ export async function majorityCommits(
 }
 
 /** Makes each sync of a disk take between `min` and `max` ms. Returns the function that ends this. */
-export function slowDown(sim: Simulation, id: number, min: number, max: number): () => void {
+export function slowDown(sim: Simulator, id: number, min: number, max: number): () => void {
   const disk = sim.disk(id);
   const usual = disk.latency;
   disk.latency = { ...usual, durable: [min, max] };
@@ -55,7 +56,7 @@ export function slowDown(sim: Simulation, id: number, min: number, max: number):
  * also after the loss of their leader, before any of this ends.
  */
 export async function grayMinority(
-  sim: Simulation,
+  sim: Simulator,
   chance: Chance,
   minority: readonly number[],
   options: SharedOptions,

@@ -1,6 +1,7 @@
 import type { ServerSpec } from '../../../src/api/members.ts';
 import type { EnsembleNode } from '../../../src/api/node.ts';
-import { type Simulation, Violation } from '../../../src/testing/simulation.ts';
+import { Violation } from '../../../src/testing/probes/probe.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 import { narrow, only, reboot, rounds, TICK } from './plan-kit.ts';
 import type { Plan, Variation } from './proof.ts';
@@ -13,7 +14,7 @@ const votersOf = ({ members }: EnsembleNode): number[] =>
   members.servers.filter(({ role }) => role !== 'observer').map(({ id }) => id);
 
 /** Asks the leader for these members, and waits for its answer, which may be a refusal. */
-async function change(sim: Simulation, voters: readonly number[], observers: readonly number[] = []): Promise<void> {
+async function change(sim: Simulator, voters: readonly number[], observers: readonly number[] = []): Promise<void> {
   await sim.until(() => sim.leader !== undefined, 100 * TICK);
   const roleOf = (id: number): ServerSpec['role'] => (observers.includes(id) ? 'observer' : 'participant');
   const servers = sim.specs

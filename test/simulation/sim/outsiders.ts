@@ -8,7 +8,7 @@ import type { Sockets } from '../../../src/seams/sockets.ts';
 import { resolveOptions } from '../../../src/server/options/resolve.ts';
 import type { Replica } from '../../../src/server/replica/replica.ts';
 import { SimDisk } from '../../../src/testing/disk/disk.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { Machine } from '../../../src/testing/time/machine.ts';
 
@@ -30,7 +30,7 @@ export type OutsiderOptions = Omit<PortableNodeOptions, 'transport' | 'storage' 
 export const OUTSIDE = '/outside';
 
 /** A further machine. `number` is not the id of any server. */
-export function newHost(sim: Simulation, number: number): Host {
+export function newHost(sim: Simulator, number: number): Host {
   const machine = new Machine(sim.kernel, number);
   const name = `outside${number}`;
   return {
@@ -64,7 +64,7 @@ export class Outsider {
   fatal: Error | undefined;
 
   constructor(
-    readonly sim: Simulation,
+    readonly sim: Simulator,
     readonly host: Host,
     readonly options: OutsiderOptions,
   ) {}
@@ -108,7 +108,7 @@ export class Outsider {
 
 /** Servers of one ensemble with these ids, on new hosts that are numbered from `firstHost`. None is started. */
 export function outsiders(
-  sim: Simulation,
+  sim: Simulator,
   firstHost: number,
   ids: readonly number[],
   options: Partial<OutsiderOptions>,

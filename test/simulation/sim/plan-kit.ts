@@ -1,8 +1,8 @@
-import type { Mix, WorkloadPlan } from '../../../src/testing/clients/plan.ts';
 import type { Fault } from '../../../src/testing/explore/faults.ts';
 import type { RunControl } from '../../../src/testing/explore/run.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
+import type { Mix, WorkloadPlan } from '../workload/plan.ts';
 import type { Stage } from './fault-plans.ts';
 import { type Plan, proof, type Variation } from './proof.ts';
 
@@ -64,8 +64,8 @@ export const every =
 
 /** A script that repeats `round` while faults last, each time from an ensemble in which all servers serve. */
 export const rounds =
-  (round: (sim: Simulation, chance: Chance, leader: number, others: number[]) => Promise<void>) =>
-  async (sim: Simulation, chance: Chance, { duration }: RunControl): Promise<void> => {
+  (round: (sim: Simulator, chance: Chance, leader: number, others: number[]) => Promise<void>) =>
+  async (sim: Simulator, chance: Chance, { duration }: RunControl): Promise<void> => {
     for (const end = sim.now + duration; sim.now < end; ) {
       await sim.advance(2 * sim.tickTime);
       await sim.settled(100 * sim.tickTime);
@@ -75,7 +75,7 @@ export const rounds =
   };
 
 /** Lets a probe cause a fault: in an event of its own after `ms`, and only while faults last. */
-export function trigger(sim: Simulation, { duration }: RunControl): (ms: number, fault: () => void) => void {
+export function trigger(sim: Simulator, { duration }: RunControl): (ms: number, fault: () => void) => void {
   const end = sim.now + duration;
   return (ms, fault) => {
     if (sim.now + ms < end) sim.clock.setTimer(ms, fault);
@@ -83,7 +83,7 @@ export function trigger(sim: Simulation, { duration }: RunControl): (ms: number,
 }
 
 /** Kills a server and starts it again at once. With `power` it loses all that was not synced. */
-export function reboot(sim: Simulation, id: number, power = false): void {
+export function reboot(sim: Simulator, id: number, power = false): void {
   sim.crash(id, power ? { power, remains: 'nothing' } : {});
   sim.restart(id);
 }

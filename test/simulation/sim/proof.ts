@@ -5,20 +5,21 @@ import { compareZxid, followsInHistory, formatZxid, type Zxid } from '../../../s
 import { fileStorage } from '../../../src/io/storage/file-storage.ts';
 import type { Storage } from '../../../src/seams/storage.ts';
 import { txnOf } from '../../../src/server/replica/replica-state.ts';
-import { drawPlan, type WorkloadPlan } from '../../../src/testing/clients/plan.ts';
-import { Workload, type WorkloadStatistics } from '../../../src/testing/clients/workload.ts';
 import { together } from '../../../src/testing/explore/finale.ts';
 import type { RunControl, RunOptions } from '../../../src/testing/explore/run.ts';
-import { drawOptions } from '../../../src/testing/explore/vary.ts';
 import { type Deed, NoopProbe, type Probe, Violation } from '../../../src/testing/probes/probe.ts';
-import type { ProcessParts, SharedOptions, Simulation, SimulationOptions } from '../../../src/testing/simulation.ts';
+import type { ProcessParts, SharedOptions, SimulationOptions } from '../../../src/testing/simulation-options.ts';
 import { specsOf } from '../../../src/testing/simulation-options.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { serversIn } from '../../../src/zab/ensemble-config.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 import { QuorumRules } from '../../../src/zab/quorum.ts';
+import { drawPlan, type WorkloadPlan } from '../workload/plan.ts';
+import { Workload, type WorkloadStatistics } from '../workload/workload.ts';
 import { drawMix, type Stage } from './fault-plans.ts';
 import { grayMinority } from './majority-commits.ts';
+import { drawOptions } from './vary.ts';
 
 /** Draws runs of one kind. A plan brings together events that chance alone seldom does. */
 export type Plan = (seed: number) => RunOptions;
@@ -32,7 +33,7 @@ export interface Variation {
   readonly ticks?: number;
   readonly faults?: (chance: Chance, stage: Stage) => RunOptions['faults'];
   /** Runs beside the faults, for those that depend on the state of the ensemble. The faults end only after it. */
-  readonly script?: (sim: Simulation, chance: Chance, control: RunControl) => Promise<void>;
+  readonly script?: (sim: Simulator, chance: Chance, control: RunControl) => Promise<void>;
   /**
    * Whether learners need all answers in the order of their requests, as Apache's do. @default in some runs, once they
    * have connected again
@@ -46,7 +47,7 @@ export interface Variation {
   /** How many processes have their sessions over the wire. */
   readonly clients?: number;
   /** The servers that have clients in their own processes. */
-  readonly places?: (sim: Simulation) => readonly number[];
+  readonly places?: (sim: Simulator) => readonly number[];
 }
 
 function drawEnsemble(seed: number, variation: Variation): SimulationOptions {
@@ -110,7 +111,7 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
 }
 
 /** From their next connection on, learners do not announce that the order of each session is enough. */
-function askForLinkOrder(sim: Simulation): void {
+function askForLinkOrder(sim: Simulator): void {
   sim.filterSends((_from, _to, message) => {
     if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
       Object.assign(message.extension ?? {}, { sessionOrder: undefined, cumulativeCommits: undefined });
@@ -125,7 +126,7 @@ const drawClients = (seed: number): number => new Chance(seed, 'clients').pick([
  * Where clients are in the servers' processes: mostly everywhere. With clients at one server alone nothing covers up
  * what only that server has; and with none of them those over the wire are alone.
  */
-function drawPlaces(sim: Simulation): readonly number[] {
+function drawPlaces(sim: Simulator): readonly number[] {
   const chance = new Chance(sim.seed, 'places');
   if (sim.clients.length > 1 && chance.fork('none').chance(0.4)) return [];
   if (chance.chance(0.6)) return sim.servers;
@@ -133,7 +134,7 @@ function drawPlaces(sim: Simulation): readonly number[] {
 }
 
 /** Starts the clients, and the checks that only this library's runs have. */
-export function startWorkload(sim: Simulation, duration: number, variation: Variation): Workload {
+export function startWorkload(sim: Simulator, duration: number, variation: Variation): Workload {
   const workload = new Workload({
     chance: new Chance(sim.seed, 'workload'),
     plan: { ...drawBounded(sim, duration, variation), ...variation.workload },
@@ -153,7 +154,7 @@ export function startWorkload(sim: Simulation, duration: number, variation: Vari
 }
 
 async function run(
-  sim: Simulation,
+  sim: Simulator,
   control: RunControl,
   variation: Variation,
   patience: number,
@@ -183,7 +184,7 @@ async function run(
 
 /** Lets the clients run without faults, ends them, and returns their counts. */
 export async function finishWorkload(
-  sim: Simulation,
+  sim: Simulator,
   workload: Workload,
   variation: Variation,
   patience: number,
@@ -204,9 +205,9 @@ export async function finishWorkload(
 
 /** NoBadInput: servers that are all right never send what can't be read, wherever the stream is torn. */
 class CleanLinks extends NoopProbe {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     super();
     this.#sim = sim;
   }
@@ -221,7 +222,7 @@ class CleanLinks extends NoopProbe {
  * NoGapAfterTrunc: proposals continue where a TRUNC has cut. A follower hides a gap by reconnecting, so no other check
  * sees it.
  */
-function noGapAfterTrunc(sim: Simulation): Partial<Probe> {
+function noGapAfterTrunc(sim: Simulator): Partial<Probe> {
   const cuts = new Map<number, { link: number; zxid: Zxid }>();
   return {
     booted: (server) => cuts.delete(server),
@@ -243,7 +244,7 @@ function noGapAfterTrunc(sim: Simulation): Partial<Probe> {
 }
 
 /** Whether a server's tree has no container that had children and has none. */
-function isClean(sim: Simulation, id: number): boolean {
+function isClean(sim: Simulator, id: number): boolean {
   const tree = sim.treeOf(id);
   return [...tree.owners.containers].every((slot) => !tree.isCleanable(slot, 0));
 }
@@ -251,7 +252,7 @@ function isClean(sim: Simulation, id: number): boolean {
 /** Many small runs find more than a few large ones: clients pause long enough for about so many calls in a run. */
 const CALLS = 1500;
 
-function drawBounded(sim: Simulation, duration: number, { calls = CALLS }: Variation): WorkloadPlan {
+function drawBounded(sim: Simulator, duration: number, { calls = CALLS }: Variation): WorkloadPlan {
   const plan = drawPlan(new Chance(sim.seed, 'plan'));
   const clients = plan.clientsPerServer * (sim.servers.length + sim.clients.length);
   const pause = Math.ceil((2 * clients * (duration + 35 * sim.tickTime)) / calls);
@@ -262,7 +263,7 @@ function drawBounded(sim: Simulation, duration: number, { calls = CALLS }: Varia
  * Safety is not enough: with nothing but a quorum left there must be progress, and whoever is cut off from it must know
  * that.
  */
-async function core(sim: Simulation, control: RunControl, changesMembers: boolean, patience: number): Promise<void> {
+async function core(sim: Simulator, control: RunControl, changesMembers: boolean, patience: number): Promise<void> {
   const chance = new Chance(sim.seed, 'core');
   if (!control.mayLose) return;
   let members: readonly ServerSpec[] = sim.specs;
@@ -298,7 +299,7 @@ async function core(sim: Simulation, control: RunControl, changesMembers: boolea
 }
 
 /** Servers that know nobody at the present addresses can't find the ensemble by themselves. */
-async function guideStrays(sim: Simulation, patience: number): Promise<void> {
+async function guideStrays(sim: Simulator, patience: number): Promise<void> {
   try {
     await sim.until(() => membersOf(sim) !== null, patience);
   } catch {
@@ -322,7 +323,7 @@ const knowsOneOf = (known: readonly ServerSpec[], present: readonly ServerSpec[]
   );
 
 /** Somebody can open and close a session. */
-async function writes(sim: Simulation, chance: Chance, servers: readonly number[], patience: number): Promise<void> {
+async function writes(sim: Simulator, chance: Chance, servers: readonly number[], patience: number): Promise<void> {
   const deadline = sim.now + patience;
   for (;;) {
     const id = chance.pick(servers);
@@ -343,7 +344,7 @@ async function writes(sim: Simulation, chance: Chance, servers: readonly number[
 }
 
 /** The members that all servers know and serve with; null if they do not agree. */
-function membersOf(sim: Simulation): readonly ServerSpec[] | null {
+function membersOf(sim: Simulator): readonly ServerSpec[] | null {
   const { leader, servers } = sim;
   if (leader === undefined || !servers.every((id) => sim.isUp(id) && sim.serves(id, leader))) return null;
   const [text, ...others] = new Set(servers.map((id) => sim.treeOf(id).getData('/zookeeper/config')?.text() ?? ''));
@@ -354,7 +355,7 @@ const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
 
 /** Asks for other members. Returns them when their change may be in some logs, before or after its commit. */
 async function beginChange(
-  sim: Simulation,
+  sim: Simulator,
   chance: Chance,
   members: readonly ServerSpec[],
   patience: number,
@@ -377,7 +378,7 @@ async function beginChange(
 }
 
 /** Servers to give up, so that a quorum is left. */
-function drawLost(sim: Simulation, chance: Chance, quorum: QuorumRules): number[] {
+function drawLost(sim: Simulator, chance: Chance, quorum: QuorumRules): number[] {
   const lost: number[] = [];
   for (const id of chance.shuffle(sim.servers)) {
     const left = quorum.ids.filter((other) => other !== id && !lost.includes(other));
@@ -387,7 +388,7 @@ function drawLost(sim: Simulation, chance: Chance, quorum: QuorumRules): number[
   return lost;
 }
 
-async function within(sim: Simulation, ms: number, what: string, condition: () => boolean): Promise<void> {
+async function within(sim: Simulator, ms: number, what: string, condition: () => boolean): Promise<void> {
   try {
     await sim.until(condition, ms);
   } catch (error) {

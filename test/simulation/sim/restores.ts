@@ -11,8 +11,7 @@ import { finale } from '../../../src/testing/explore/finale.ts';
 import type { RunControl, RunOptions } from '../../../src/testing/explore/run.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';
 import type { Program } from '../../../src/testing/program.ts';
-import { REPLICAS } from '../../../src/testing/server.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { CONFIG_PATH } from '../../../src/tree/paths.ts';
 import type { ZnodeTree } from '../../../src/tree/tree.ts';
@@ -81,7 +80,7 @@ const textOf = (znodes: Znodes): string =>
     .join();
 
 class RestoreRun {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #chance: Chance;
   readonly #attempts: Attempt[] = [];
   /** The restores that some server has shown, with their zxids. */
@@ -93,7 +92,7 @@ class RestoreRun {
   #durableSteps = 0;
   #isQuiet = false;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     this.#sim = sim;
     this.#chance = new Chance(sim.seed, 'operator');
   }
@@ -107,7 +106,7 @@ class RestoreRun {
       await sim.advance(chance.between(1, 8 * sim.tickTime));
       const id = (chance.chance(0.9) ? sim.leader : undefined) ?? chance.pick(sim.servers);
       if (!sim.isUp(id) || sim.machine(id).pausedUntil > sim.now) continue;
-      this.#backUp(REPLICAS.get(sim.machine(id))!.tree);
+      this.#backUp(sim.replicaOf(id)!.tree);
       if (chance.chance(0.6)) await this.#restore(id);
     }
     control.calm();
@@ -153,7 +152,7 @@ class RestoreRun {
     const attempt = chance.pick(this.#attempts.filter(({ outcome }) => outcome === 'unused'));
     attempt.outcome = 'unknown';
     sim.note(`server ${id} is asked to restore the state of ${formatZxid(attempt.state.highest)}`);
-    REPLICAS.get(sim.machine(id))!.restore(attempt.state, (error) => {
+    sim.replicaOf(id)!.restore(attempt.state, (error) => {
       attempt.outcome = error === null ? 'done' : error.outcome;
     });
     // The first one moves to the epochs of the clock, which is the largest step.

@@ -1,6 +1,6 @@
 import { drawFaults } from '../../../src/testing/explore/faults.ts';
 import type { OwnRunOptions, RunControl } from '../../../src/testing/explore/run.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { drawMix } from './fault-plans.ts';
 import { every, trigger } from './plan-kit.ts';
@@ -57,7 +57,7 @@ export function sizedDisks(seed: number): OwnRunOptions {
     }),
   );
 
-  async function crowd(sim: Simulation, chance: Chance, control: RunControl): Promise<void> {
+  async function crowd(sim: Simulator, chance: Chance, control: RunControl): Promise<void> {
     const after = trigger(sim, control);
     for (const end = sim.now + control.duration; sim.now < end; ) {
       const id = chance.pick(sim.servers);

@@ -1,7 +1,8 @@
 import type { OwnRunOptions } from '../../../src/testing/explore/run.ts';
-import { FLEETS, RESTORE_TIME } from '../../../src/testing/fleet/fleet.ts';
+import { RESTORE_TIME } from '../../../src/testing/fleet/fleet.ts';
 import { NoopProbe, Violation } from '../../../src/testing/probes/probe.ts';
-import type { SharedOptions, Simulation } from '../../../src/testing/simulation.ts';
+import type { SharedOptions } from '../../../src/testing/simulation-options.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { Packet, type QuorumMessage } from '../../../src/zab/messages.ts';
 import { majorityCommits } from './majority-commits.ts';
@@ -29,7 +30,7 @@ class Transfers extends NoopProbe {
   readonly all: Transfer[] = [];
   readonly #isFetching = new Map<number, boolean>();
 
-  constructor(readonly sim: Simulation) {
+  constructor(readonly sim: Simulator) {
     super();
   }
 
@@ -94,7 +95,7 @@ const transferPlan =
           await round(transfers, chance);
           sim.heal();
           for (const id of sim.servers) sim.restart(id);
-          await FLEETS.get(sim)?.restored(RESTORE_TIME);
+          await sim.fleet?.restored(RESTORE_TIME);
         })(sim, new Chance(seed, 'script'), control);
         await sim.settled(BOUND);
         const counts = await finishWorkload(sim, workload, variation, BOUND);
@@ -109,7 +110,7 @@ const transferPlan =
   };
 
 /** Takes a server down and writes what it will lack. A leader can keep uncommitted writes. Resolves to the others. */
-async function outdate(sim: Simulation, chance: Chance, victim: number): Promise<number[]> {
+async function outdate(sim: Simulator, chance: Chance, victim: number): Promise<number[]> {
   const others = sim.servers.filter((id) => id !== victim);
   sim.isolate(victim);
   await sim.advance(2 * TICK);
@@ -127,7 +128,7 @@ async function outdate(sim: Simulation, chance: Chance, victim: number): Promise
 }
 
 /** Makes the ballast take several times `initLimit` to reach a server. Returns the function that ends this. */
-function throttle({ network }: Simulation, chance: Chance, id: number): () => void {
+function throttle({ network }: Simulator, chance: Chance, id: number): () => void {
   const { window } = network;
   const bytesPerMs = BALLAST / chance.between(2 * INIT_TIME, 4 * INIT_TIME);
   // A reader rests after each window. With a large one it would stall instead of being slow.

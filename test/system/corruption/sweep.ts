@@ -1,4 +1,4 @@
-import { createSimulation, type Simulation } from '../../../src/testing/simulation.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import { bring, bringLedBy3, level } from '../../simulation/scenarios/kit.ts';
 import { type Damage, damaged, damagesOf } from './corruptions.ts';
 
@@ -11,15 +11,15 @@ const [VICTIM, LAGGING, INTACT] = [1, 2, 3];
 
 /** How the victim goes down after the last acknowledgement. */
 export const ENDINGS = {
-  stop: (sim: Simulation): Promise<void> => sim.stop(VICTIM),
-  kill: async (sim: Simulation): Promise<void> => sim.crash(VICTIM),
+  stop: (sim: Simulator): Promise<void> => sim.stop(VICTIM),
+  kill: async (sim: Simulator): Promise<void> => sim.crash(VICTIM),
   /** The watermark has been synced. */
-  async power(sim: Simulation): Promise<void> {
+  async power(sim: Simulator): Promise<void> {
     await sim.advance(1100);
     sim.crash(VICTIM, { power: true, remains: 'nothing' });
   },
   /** The watermark has not been synced: see docs/internals/protocol/files.md#what-cannot-be-detected. */
-  'power-at-once': async (sim: Simulation): Promise<void> => sim.crash(VICTIM, { power: true, remains: 'nothing' }),
+  'power-at-once': async (sim: Simulator): Promise<void> => sim.crash(VICTIM, { power: true, remains: 'nothing' }),
 };
 export type Ending = keyof typeof ENDINGS;
 
@@ -36,10 +36,7 @@ export interface Case extends Damage {
 export type Outcome = 'harmless' | 'repaired' | 'refused' | 'lost';
 
 /** Writes a history of several epochs, snapshots and logs, and takes all servers down. */
-async function prepare(
-  ending: Ending,
-  selfRepair: boolean,
-): Promise<{ sim: Simulation; written: Map<string, string> }> {
+async function prepare(ending: Ending, selfRepair: boolean): Promise<{ sim: Simulator; written: Map<string, string> }> {
   const sim = createSimulation({
     seed: 1,
     preAllocSize: 4096,

@@ -131,7 +131,6 @@ test('a procedure never runs in the context of another call', async () => {
   const seen: [unknown, unknown][] = [];
   const note = (_tree: unknown, caller: unknown): [] => {
     seen.push([caller, request.getStore()]);
-    return [];
   };
   await using node = await createEnsembleNode({ dataDir: scratch()('data'), procedures: { note } });
   // The first calls wait for the session, and are sent together.

@@ -1,17 +1,8 @@
 import { connect, type Socket } from 'node:net';
 import Long from 'long';
-import {
-  compareZxid,
-  encodeQuorumMessage,
-  epochOf,
-  JuteWriter,
-  makeZxid,
-  Packet,
-  QuorumDecoder,
-  type QuorumMessage,
-  type ServerSpec,
-  ZXID_NONE,
-} from '../../../src/index.ts';
+import { compareZxid, epochOf, makeZxid, type QuorumMessage, type ServerSpec, ZXID_NONE } from '../../../src/index.ts';
+import { encodeQuorumMessage, JuteWriter, QuorumDecoder } from '../../../src/io/wire/index.ts';
+import { Packet } from '../../../src/zab/messages.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /** A reproducible source of bytes (mulberry32). */

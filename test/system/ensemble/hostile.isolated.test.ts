@@ -1,21 +1,14 @@
 import { readdirSync } from 'node:fs';
 import Long from 'long';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { Op } from '../../../src/base/model/codes.ts';
 import type { SyncRequest, WriteRequest } from '../../../src/base/model/records.ts';
-import {
-  encodeElectionHeader,
-  encodeElectionMessage,
-  JuteWriter,
-  makeZxid,
-  Op,
-  octetsFromText,
-  Packet,
-  type ServerSpec,
-  ZXID_NONE,
-} from '../../../src/index.ts';
+import { octetsFromText } from '../../../src/base/util/bytes.ts';
+import { encodeElectionHeader, makeZxid, type ServerSpec, ZXID_NONE } from '../../../src/index.ts';
+import { encodeElectionMessage, JuteWriter } from '../../../src/io/wire/index.ts';
 import { encodeRequestBody } from '../../../src/io/wire/requests.ts';
 import { OPEN_ACL } from '../../../src/tree/acl.ts';
-import { NON_VOTER } from '../../../src/zab/messages.ts';
+import { NON_VOTER, Packet } from '../../../src/zab/messages.ts';
 import { has } from '../../support/prerequisites.ts';
 import { eventually } from '../../support/waiting.ts';
 import { Attacker, FakeObserver, frame, introduction, seeded } from './attacker.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { THRESHOLDS } from '../../../src/base/util/thresholds.ts';
 import { counterOf, epochOf, makeZxid } from '../../../src/index.ts';
-import { createSimulation } from '../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 import { DiskRig } from './disk-rig.ts';
 import { Rig } from './rig.ts';
 

@@ -2,6 +2,7 @@ import assert from 'node:assert';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { parseZxidHex } from '../../../src/base/model/zxid.ts';
 import {
   backup,
   connect,
@@ -13,7 +14,6 @@ import {
   makeZxid,
   memoryStorage,
   openAt,
-  parseZxidHex,
   type RecoverySink,
   restore,
   type Session,
@@ -21,13 +21,7 @@ import {
   type Transaction,
   ZXID_NONE,
 } from '../../../src/index.ts';
-import {
-  encodeQuorumMessage,
-  JuteWriter,
-  Packet,
-  QuorumDecoder,
-  type QuorumMessage,
-} from '../../../src/io/wire/index.ts';
+import { encodeQuorumMessage, JuteWriter, Packet, QuorumDecoder } from '../../../src/io/wire/index.ts';
 import {
   Election,
   holdZnode,
@@ -39,6 +33,7 @@ import {
   text,
 } from '../../../src/recipes/index.ts';
 import { createSimulation, createTestEnsemble } from '../../../src/testing/index.ts';
+import type { QuorumMessage } from '../../../src/zab/messages.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 
 /* Every zxid that the public API returns compares by value, and is otherwise the `Long` of earlier releases. */

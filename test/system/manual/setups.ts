@@ -84,7 +84,7 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
   },
   'docs/guides/sessions.md#watch-for-changes': () => keepChanging(node.session),
   'docs/guides/threads.md#pass-options-with-functions': () =>
-    writeFileSync('procedures.js', 'export const procedures = { next: () => [] };'),
+    writeFileSync('procedures.js', 'export const procedures = { next: () => {} };'),
   'docs/guides/recipes/locks.md#in-sql': () =>
     Object.assign(globalThis, { db: { query: async () => ({ rowCount: 1 }) } }),
   'docs/operations/history.md#read-a-past-tree': writeHistory,

@@ -13,6 +13,7 @@ import {
 } from '../../../src/index.ts';
 import { PortRig } from '../../unit/server/client-port/rig.ts';
 import { failureOf } from '../ensemble/client.ts';
+import { run } from './run.ts';
 
 /* With `procedureReads: 'caller'` a procedure may do what its caller may do at the client port, and no more. */
 
@@ -21,18 +22,18 @@ type Read = (typeof READS)[number];
 
 let runs = 0;
 const procedures: Record<string, Procedure> = {
-  read: (tree, { read, path }: { read: Read; path: string }) => ({ operations: [], result: tree[read](path) }),
-  walk: (tree, path: string) => ({ operations: [], result: [...tree.walk(path)].map(([at]) => at) }),
+  read: (tree, { read, path }: { read: Read; path: string }) => ({ result: tree[read](path) }),
+  walk: (tree, path: string) => ({ result: [...tree.walk(path)].map(([at]) => at) }),
   attempt: (tree, path: string) => {
     try {
-      return { operations: [], result: tree.getData(path)?.text() };
+      return { result: tree.getData(path)?.text() };
     } catch (error) {
-      return { operations: [], result: (error as ZabError).code };
+      return { result: (error as ZabError).code };
     }
   },
-  run: (_tree, operations: MultiOperation[]) => {
+  run: (tx, operations: MultiOperation[]) => {
     runs++;
-    return operations;
+    run(tx, operations);
   },
 };
 
@@ -104,14 +105,13 @@ describe.each([
     const session = await open(name);
     for (const path of PERMS.map((perms) => `/p${perms}`)) {
       const writes: MultiOperation[] = [
-        { type: 'check', path },
         { type: 'setData', path, data: '' },
         { type: 'create', path: `${path}/new` },
         { type: 'delete', path: `${path}/closed` },
       ];
       for (const write of writes) {
         // The second operation fails, so nothing changes.
-        const operations: MultiOperation[] = [write, { type: 'check', path: '/none' }];
+        const operations: MultiOperation[] = [write, { type: 'create', path: '/zookeeper' }];
         expect(await outcomeOf(session.call('run', operations))).toEqual(await outcomeOf(session.multi(operations)));
       }
     }

@@ -1,4 +1,4 @@
-import type { MultiOperation, ProcedureReturn, ProcedureTree } from '../../../src/index.ts';
+import type { Transaction } from '../../../src/index.ts';
 
 /** Amounts that are moved between accounts: the sum of all stays the same. */
 export interface Transfer {
@@ -7,20 +7,13 @@ export interface Transfer {
   readonly amount: number;
 }
 
-const balanceOf = (tree: ProcedureTree, account: string): number =>
-  Number(tree.getData(`/bank/${account}`)?.text() ?? 0);
+const balanceOf = (tx: Transaction, account: string): number => Number(tx.getData(`/bank/${account}`)?.text() ?? 0);
 
 /** Moves an amount, or as much as there is. The result is what was moved. */
-export function transfer(tree: ProcedureTree, { from, to, amount }: Transfer): ProcedureReturn {
-  const moved = Math.min(amount, balanceOf(tree, from));
-  if (moved === 0 || from === to) return { operations: [], result: 0 };
-  const put = (account: string, balance: number): MultiOperation => ({
-    type: 'setData',
-    path: `/bank/${account}`,
-    data: String(balance),
-  });
-  return {
-    operations: [put(from, balanceOf(tree, from) - moved), put(to, balanceOf(tree, to) + moved)],
-    result: moved,
-  };
+export function transfer(tx: Transaction, { from, to, amount }: Transfer): { result: number } {
+  const moved = Math.min(amount, balanceOf(tx, from));
+  if (moved === 0 || from === to) return { result: 0 };
+  tx.set(`/bank/${from}`, String(balanceOf(tx, from) - moved));
+  tx.set(`/bank/${to}`, String(balanceOf(tx, to) + moved));
+  return { result: moved };
 }

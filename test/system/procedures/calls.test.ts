@@ -4,6 +4,7 @@ import { connect } from '../../../src/index.ts';
 import { within } from '../../support/waiting.ts';
 import { PortRig } from '../../unit/server/client-port/rig.ts';
 import { transfer } from './bank.ts';
+import { run } from './run.ts';
 
 /* Procedures as callers know them, whoever leads and wherever the session is. */
 
@@ -11,7 +12,6 @@ const procedures: Record<string, Procedure> = {
   transfer,
   /** Returns its arguments and the caller. */
   echo: (_tree, args, { session, identities, time }) => ({
-    operations: [],
     result: {
       args,
       isAbsent: args === undefined,
@@ -20,11 +20,9 @@ const procedures: Record<string, Procedure> = {
       time,
     },
   }),
-  /** The operations that it is given. */
-  run: (_tree, args: never) => args,
-  next: (tree, { at }: { at: string }) => [{ type: 'create', path: `${at}/n${tree.getChildren(at)!.length}` }],
+  run,
+  next: (tx, { at }: { at: string }) => void tx.create(`${at}/n${tx.getChildren(at)!.length}`),
   inspect: (tree, { at }: { at: string }) => ({
-    operations: [],
     result: {
       nodes: [...tree.walk(at)].map(([path, node]) => `${path} ${node.text()} ${node.stat.version}`).sort(),
       count: tree.getAllChildrenNumber(at),
@@ -124,15 +122,14 @@ describe.each(SEATS)('a session %s', (seat) => {
     const path = `${base}/kinds`;
     const operations = [
       { type: 'create', path, data: 'one' },
-      { type: 'check', path, version: 0 },
-      { type: 'setData', path, data: 'two', version: 0 },
+      { type: 'setData', path, data: 'two' },
       { type: 'create', path: `${path}/s-`, mode: 'ephemeralSequential' },
       { type: 'delete', path: `${path}/s-0000000000` },
     ];
     const { results } = await session.call('run', operations);
     expect(results.map(({ type }) => type)).toEqual(operations.map(({ type }) => type));
-    expect(results[2]).toMatchObject({ stat: { version: 1, dataLength: 3 } });
-    expect(results[3]).toMatchObject({ path: `${path}/s-0000000000` });
+    expect(results[1]).toMatchObject({ stat: { version: 1, dataLength: 3 } });
+    expect(results[2]).toMatchObject({ path: `${path}/s-0000000000` });
   });
 
   test('it can read everything that node.tree shows', async () => {
@@ -165,15 +162,12 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
     const path = `${base}/never`;
     const call = session.call('run', [
       { type: 'create', path },
-      { type: 'create', path: `${base}/none/x` },
-      { type: 'delete', path },
+      { type: 'create', path: base },
     ]);
     const error = (await call.catch((thrown: unknown) => thrown)) as MultiError;
-    expect(error).toMatchObject({ code: 'NO_NODE', outcome: 'not-done', path: `${base}/none/x` });
-    expect(error.message).toBe(
-      `NO_NODE (-101): ${base}/none/x: its parent ${base}/none does not exist (part 1 of procedure run)`,
-    );
-    expect(error.results.map((result) => result?.code)).toEqual([undefined, 'NO_NODE', 'RUNTIME_INCONSISTENCY']);
+    expect(error).toMatchObject({ code: 'NODE_EXISTS', outcome: 'not-done', path: base });
+    expect(error.message).toBe(`NODE_EXISTS (-110): ${base} (part 1 of procedure run)`);
+    expect(error.results.map((result) => result?.code)).toEqual([undefined, 'NODE_EXISTS']);
     expect((await session.call('run', [{ type: 'create', path }])).results).toHaveLength(1);
   });
 

@@ -12,7 +12,7 @@ it('a procedure that uses its own node fails, and the ensemble continues', async
   rig = new Rig({ voters: 3 });
   const refused: Promise<unknown>[] = [];
   const sessions = new Map<EnsembleNode, Session>();
-  const misuse = (node: () => EnsembleNode) => () => {
+  const misuse = (node: () => EnsembleNode) => (tx) => {
     const session = sessions.get(node())!;
     const asked = [
       session.create('/inside'),
@@ -22,7 +22,7 @@ it('a procedure that uses its own node fails, and the ensemble continues', async
       node().openSession({ resume: session }),
     ];
     refused.push(...asked.map(failureOf));
-    return [{ type: 'create', path: '/outside' }] as const;
+    tx.create('/outside');
   };
   await Promise.all(rig.servers.map(({ id }) => rig.start(id, { procedures: { misuse: misuse(() => rig.node(id)) } })));
   const { leader, others } = await rig.roles();
@@ -55,19 +55,19 @@ it('the logger gets the stack of a procedure that throws, and a network client d
 
 it('a leader without the procedure refuses it by name', async () => {
   rig = new Rig({ voters: 3 });
-  await Promise.all(rig.servers.map(({ id }) => rig.start(id, { procedures: { [`only${id}`]: () => [] } })));
+  await Promise.all(rig.servers.map(({ id }) => rig.start(id, { procedures: { [`only${id}`]: () => {} } })));
   const { leader, others } = await rig.roles();
   const session = await others[0].openSession();
   await expect(session.call(`only${others[0].id}`)).rejects.toThrow(
     `UNIMPLEMENTED: procedure only${others[0].id} is not registered on the leader, server ${leader.id}`,
   );
-  expect(await session.call(`only${leader.id}`)).toEqual({ results: [], result: undefined });
+  expect(await session.call(`only${leader.id}`)).toEqual({ results: [], result: undefined, zxid: expect.anything() });
 });
 
 it('arguments that are expensive to parse fail their call before the procedure runs', async () => {
   rig = new Rig({ voters: 1 });
   let calls = 0;
-  await rig.start(1, { procedures: { count: () => ({ operations: [], result: ++calls }) } });
+  await rig.start(1, { procedures: { count: () => ({ result: ++calls }) } });
   const session = await (await rig.roles()).leader.openSession();
   const nested = (depth: number): unknown => JSON.parse('['.repeat(depth) + ']'.repeat(depth));
   for (const [args, excess] of [

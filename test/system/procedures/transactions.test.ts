@@ -104,7 +104,7 @@ const caught = (run: () => unknown): void => {
 test.each<[string, (tx: Transaction) => unknown, object]>([
   ['throws', () => JSON.parse('{'), { code: 'SYSTEM_ERROR' }],
   ['returns a bare value', () => 3, { code: 'SYSTEM_ERROR' }],
-  ['misspells operations', () => ({ ops: [], result: 1 }), { code: 'SYSTEM_ERROR' }],
+  ['returns operations beside its result', () => ({ operations: [], result: 1 }), { code: 'SYSTEM_ERROR' }],
   ['is asynchronous', async (tx) => tx.refuse('NO'), { code: 'SYSTEM_ERROR' }],
   ['has an invalid path', (tx) => tx.set('a', ''), { code: 'SYSTEM_ERROR' }],
   ['has an invalid reason', (tx) => tx.refuse('no way'), { code: 'SYSTEM_ERROR' }],
@@ -114,7 +114,7 @@ test.each<[string, (tx: Transaction) => unknown, object]>([
   ['catches its refusal', (tx) => caught(() => tx.refuse('NO')), { code: 'EXPLICIT_REFUSAL', reason: 'NO' }],
   ['catches a rejected write', (tx) => caught(() => tx.delete('/a')), { code: 'NOT_EMPTY', path: '/a' }],
   ['creates twice', (tx) => tx.create('/a/b'), { code: 'NODE_EXISTS', results: [null, null, expect.anything()] }],
-  ['returns a failing operation', () => [{ type: 'delete', path: '/none' }], { code: 'NO_NODE', path: '/none' }],
+  ['returns operations', () => [{ type: 'delete', path: '/none' }], { code: 'SYSTEM_ERROR' }],
   ['may not write', (tx) => tx.set('/locked', ''), { code: 'NO_AUTH', path: '/locked' }],
   ['may not create a parent', (tx) => tx.set('/locked/p/q', ''), { code: 'NO_AUTH', path: '/locked/p' }],
   ['exceeds a quota', (tx) => void [tx.set('/q/1', ''), tx.set('/q/2', '')], { code: 'QUOTA_EXCEEDED', path: '/q/2' }],
@@ -133,13 +133,13 @@ test.each<[string, (tx: Transaction) => unknown, object]>([
   await call((tx) => void tx.set('/q/1', ''));
 });
 
-test('a procedure can delete while it walks, and return operations after its writes', async () => {
+test('a procedure can delete while it walks', async () => {
   const { sim, session, call } = await ensemble();
   await call((tx) => void ['a', 'b'].map((name) => tx.set(`/t/${name}`, '')));
   await call((tx) => {
     for (const [path, { stat }] of tx.walk('/t'))
       if (path !== '/t' && stat) ['/t/a', '/t/b'].map((at) => tx.delete(at));
-    return [{ type: 'delete', path: '/t' }];
+    tx.delete('/t');
   });
   expect(await sim.run(session.exists('/t'))).toBeNull();
 });

@@ -1,5 +1,4 @@
 import { Queue, Schedule, text } from '../../../src/recipes/index.ts';
-import { REPLICAS } from '../../../src/testing/server.ts';
 import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
 import { useBackups } from '../../unit/operations/fleet/data.ts';
 import { MINUTE, type WatchedFleet } from './watched-fleet.ts';
@@ -48,7 +47,7 @@ async function restartAll({ sim }: WatchedFleet): Promise<void> {
 /** The simulator would stop at a wrong tree, so it is that of an outsider. */
 async function spoilTree({ outsiders, sim }: WatchedFleet): Promise<void> {
   const withRole = (role: string) => outsiders.find(({ node }) => node!.role === role)!;
-  REPLICAS.get(withRole('following').machine)!.tree.sum!.add(1);
+  withRole('following').replica!.tree.sum!.add(1);
   await withRole('leading').node!.session.create('/a');
   await sim.advance(5000);
 }

@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
+import { parseZxidHex } from '../../../src/base/model/zxid.ts';
 import {
   backup,
   compareZxid,
@@ -10,7 +11,6 @@ import {
   type Long,
   openAt,
   type PastTree,
-  parseZxidHex,
   type Session,
 } from '../../../src/index.ts';
 import { adler32 } from '../../../src/io/wire/adler32.ts';

@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Acl, type Clock, CREATOR_ALL_ACL, digestId, Op, type Session } from 'zab-ensemble';
+import { type Acl, type Clock, CREATOR_ALL_ACL, digestId, type Session } from 'zab-ensemble';
 import * as recipes from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import { Op } from '../../../src/base/model/codes.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 /* Every recipe under a default ACL. Waits have no timeout: an endless retry fails the test. */
 
@@ -134,7 +136,7 @@ const OTHERS = [
   'uriOf',
 ];
 
-let sim: Simulation;
+let sim: Simulator;
 let clock: Clock;
 let local: Source;
 let remote: Source;

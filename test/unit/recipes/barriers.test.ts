@@ -8,10 +8,11 @@ import {
   keepSession,
   type Participation,
 } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { replaced } from './old-server.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let options: BarrierOptions;
 beforeAll(async () => {
   sim = createSimulation({ seed: 5 });

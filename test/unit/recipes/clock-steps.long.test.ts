@@ -1,12 +1,13 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { EnsembleNode, Session } from 'zab-ensemble';
 import { int, Queue, SharedMap } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 const HOUR = 3_600_000;
 const ttl = 10_000;
 
-let sim: Simulation;
+let sim: Simulator;
 
 afterEach(() => sim.close());
 

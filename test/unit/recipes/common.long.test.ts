@@ -1,14 +1,15 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { keepSession, Lock, Registration } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { ACTIVITIES, aborted, EXCLUSIVE, expected, type Part } from './activities.ts';
 
 /* What holds for every recipe. */
 
 const TIMEOUT = 4000;
 
-async function started(): Promise<{ sim: Simulation; follower: number; leader: number }> {
+async function started(): Promise<{ sim: Simulator; follower: number; leader: number }> {
   const sim = createSimulation({ seed: 30 });
   await sim.start();
   const leader = sim.leader!;
@@ -16,7 +17,7 @@ async function started(): Promise<{ sim: Simulation; follower: number; leader: n
 }
 
 /** The ways to open a session at a server. */
-const PLACES = Object.entries<(sim: Simulation, server: number, signal?: AbortSignal) => Promise<Session>>({
+const PLACES = Object.entries<(sim: Simulator, server: number, signal?: AbortSignal) => Promise<Session>>({
   'in process': (sim, server, signal) => sim.node(server).openSession({ timeout: TIMEOUT, signal }),
   'with transparent failover': (sim, server, signal) =>
     sim.node(server).openSession({ timeout: TIMEOUT, signal, transparentFailover: true }),

@@ -1,10 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { CountdownLatch, Counter, decimal, IdAllocator, json, SharedValue, text } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { replaced } from './old-server.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 beforeEach(async () => {
   sim = createSimulation({ seed: 5, maxEvents: 1_000_000 });
   await sim.start();

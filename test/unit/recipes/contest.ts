@@ -1,6 +1,7 @@
 import { compareZxid, type EnsembleNode, type Session, type SessionOptions } from 'zab-ensemble';
 import { type KeptSession, keepSession } from 'zab-ensemble/recipes';
-import { type Chance, type ExploreOptions, explore, type Simulation } from 'zab-ensemble/testing';
+import { type Chance, type ExploreOptions, explore } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Operator, type OperatorOptions } from './operator.ts';
 
 /*
@@ -22,20 +23,20 @@ interface Living {
  * nothing of the recipes, so it can judge them.
  */
 export class Departed {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #folder: string;
   readonly #living = new Map<string, Living>();
   readonly #gone = new Set<string>();
   /** How many there were at once, at most. */
   most = 0;
 
-  constructor(sim: Simulation, folder: string) {
+  constructor(sim: Simulator, folder: string) {
     this.#sim = sim;
     this.#folder = folder;
     sim.addProbe({ applied: (_server, _txn, tree) => this.#look(tree) });
   }
 
-  #look(tree: ReturnType<Simulation['treeOf']>): void {
+  #look(tree: ReturnType<Simulator['treeOf']>): void {
     const names = new Set(tree.getChildren(this.#folder) ?? []);
     for (const name of names) {
       if (this.#living.has(name) || this.#gone.has(name)) continue;
@@ -76,7 +77,7 @@ export class Departed {
   }
 }
 
-type Machine = ReturnType<Simulation['machine']>;
+type Machine = ReturnType<Simulator['machine']>;
 
 /** One process of a contest. */
 export interface Client {
@@ -128,7 +129,7 @@ export const KINDS = [
 const FLEET_KINDS = ['lostDisk', 'lostDisk', 'machineLoss', 'newAddress'] as const;
 
 /** Gives the network clients a latency at which the others write several times per round trip. */
-export function distanceClients(sim: Simulation): void {
+export function distanceClients(sim: Simulator): void {
   for (const { id } of sim.clients)
     for (const server of sim.servers) sim.network.slow(server, id, { latency: { min: 10, max: 30 } });
   // The end of a fault restores the links.
@@ -155,7 +156,7 @@ export type Opening = (open: (options: SessionOptions) => Promise<Session>, chan
  * must get a turn after the faults.
  */
 export async function contest(
-  begin: (sim: Simulation, eventually: Eventually, operate: Operate) => Contender,
+  begin: (sim: Simulator, eventually: Eventually, operate: Operate) => Contender,
   options: Partial<ExploreOptions> = {},
   opening: Opening = (open) => open({}),
 ): Promise<number> {

@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Election, type ElectionOptions, keepSession, Lock } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let options: ElectionOptions;
 beforeEach(async () => {
   sim = createSimulation({ seed: 32, ensemble: { containerCheckInterval: 1000 }, maxEvents: 200_000 });

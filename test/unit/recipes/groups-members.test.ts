@@ -2,10 +2,11 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Group, type GroupOptions, type KeptSession, keepSession, type Member, Membership } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
-let options: { clock: Simulation['clock'] };
+let sim: Simulator;
+let options: { clock: Simulator['clock'] };
 beforeAll(async () => {
   sim = createSimulation({ seed: 12 });
   await sim.start();

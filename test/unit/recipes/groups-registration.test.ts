@@ -1,10 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
 import { type Session, ZabError } from 'zab-ensemble';
 import { type KeptSession, keepSession, Registration } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
-let options: { clock: Simulation['clock'] };
+let sim: Simulator;
+let options: { clock: Simulator['clock'] };
 beforeAll(async () => {
   sim = createSimulation({ seed: 11 });
   await sim.start();

@@ -1,14 +1,15 @@
 import { beforeAll, expect, it } from 'vitest';
 import type { Random, Session } from 'zab-ensemble';
 import { ServiceDiscovery, type ServiceInstance, type ServiceInstances, uriOf } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 interface Payload {
   readonly version: number;
 }
 
-let sim: Simulation;
-let options: { clock: Simulation['clock']; random: Random };
+let sim: Simulator;
+let options: { clock: Simulator['clock']; random: Random };
 beforeAll(async () => {
   sim = createSimulation({ seed: 13 });
   await sim.start();

@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Session, type Transaction, ZabError } from 'zab-ensemble';
 import { Counter, holdZnode } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 const procedures = {
   take: (tx: Transaction) => void tx.create('/slot', '', { mode: 'ephemeral' }),
@@ -13,7 +14,7 @@ const procedures = {
   look: () => ({ result: 1 }),
 };
 
-let sim: Simulation;
+let sim: Simulator;
 let own: Session;
 let other: Session;
 let machine: number;
@@ -38,9 +39,9 @@ describe.each(['in process', 'with a thread', 'over the network'])('%s', (kind) 
     const [first, taken, last] = await Promise.all([own.call('look'), own.call('take'), own.call('look')]);
     const hold = await sim.run(holdZnode(own, '/slot'));
     expect([`${taken.zxid}`, `${hold.token}`]).toEqual([`${slot()!.czxid}`, `${slot()!.czxid}`]);
-    expect([first.zxid! < hold.token, hold.token < last.zxid!]).toEqual([true, true]);
-    expect(typeof first.zxid![Symbol.toPrimitive]('number')).toBe('number');
-    expect(first).toStrictEqual({ results: [], result: 1 });
+    expect([first.zxid < hold.token, hold.token < last.zxid]).toEqual([true, true]);
+    expect(typeof first.zxid[Symbol.toPrimitive]('number')).toBe('number');
+    expect(first).toStrictEqual({ results: [], result: 1, zxid: first.zxid });
   });
 
   it('the signal is aborted before the znode of a partitioned holder is gone', async () => {

@@ -1,7 +1,7 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
-import type { Simulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-type Tree = ReturnType<Simulation['treeOf']>;
+type Tree = ReturnType<Simulator['treeOf']>;
 
 const FOLDERS = ['entries', 'delayed', 'set-aside'] as const;
 
@@ -41,7 +41,7 @@ export class IdHistory {
   #last: Session['id'] | undefined;
   #breach: string | undefined;
 
-  constructor(sim: Simulation, path: string, limit: number) {
+  constructor(sim: Simulator, path: string, limit: number) {
     this.#path = path;
     this.#limit = limit;
     sim.addProbe({ applied: (_server, _txn, tree) => this.#follow(tree) });

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Queue, Schedule, SharedMap, text } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { ACTIVITIES, type Activity, aborted, type Part } from './activities.ts';
 import { Meter } from './meter.ts';
 import { numbered } from './queue-bed.ts';
@@ -8,7 +9,7 @@ import { numbered } from './queue-bed.ts';
 const MINUTE = 60_000;
 const DAY = 86_400_000;
 
-let sim: Simulation;
+let sim: Simulator;
 
 beforeEach(async () => {
   sim = createSimulation({ seed: 5, servers: 1 });

@@ -1,12 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { int, Queue, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { replaced } from './old-server.ts';
 import { countCalls, numbered } from './queue-bed.ts';
 
 /* Which calls of a writer share a transaction, which wait for each other, and how many can be pending. */
 
-let sim: Simulation;
+let sim: Simulator;
 beforeEach(async () => {
   sim = createSimulation({ seed: 1, maxEvents: 1e7 });
   await sim.start();

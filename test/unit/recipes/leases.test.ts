@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Lock } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation, type SimulationOptions } from 'zab-ensemble/testing';
-import { REPLICAS } from '../../../src/testing/server.ts';
+import { createSimulation, type SimulationOptions } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { EMBARGO_PATH } from '../../../src/tree/paths.ts';
 import { backupOf } from '../../simulation/sim/backup.ts';
 
@@ -10,7 +10,7 @@ import { backupOf } from '../../simulation/sim/backup.ts';
 
 const TIMEOUT = 12_000;
 
-let sim: Simulation;
+let sim: Simulator;
 afterEach(() => sim.close());
 
 async function start(options: Partial<SimulationOptions> = {}, before = () => {}) {
@@ -86,7 +86,7 @@ it('a hold ends with the connection under a leader that promises no lease', asyn
 
 describe('after a restore', () => {
   async function restore(): Promise<void> {
-    const replica = REPLICAS.get(sim.machine(sim.leader!))!;
+    const replica = sim.replicaOf(sim.leader!)!;
     replica.restore(backupOf(replica.tree), () => {});
     await sim.until(() => sim.leader !== undefined && sim.treeOf(sim.leader).has(EMBARGO_PATH));
   }

@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { type Acquirable, Lock, type LockOptions, ReadWriteLock } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let options: LockOptions;
 beforeEach(async () => {
   sim = createSimulation({ seed: 31, maxEvents: 500_000 });

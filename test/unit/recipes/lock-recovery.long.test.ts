@@ -14,12 +14,13 @@ import {
   ReadWriteLock,
   Semaphore,
 } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
 import { createOnce } from '../../../src/recipes/runtime/znodes/own-znode.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 /* Locks and barriers when znodes are deleted, directories are nested or removed, and the quorum is lost. */
 
-let sim: Simulation;
+let sim: Simulator;
 let options: LockOptions;
 let a: Session;
 let b: Session;

@@ -1,9 +1,10 @@
 import { beforeAll, expect, it, vi } from 'vitest';
 import { compareZxid, type Session } from 'zab-ensemble';
 import { type Hold, keepSession, Lock, type LockOptions, MultiLock, ReadWriteLock } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let options: LockOptions;
 beforeAll(async () => {
   sim = createSimulation({ seed: 5 });

@@ -11,11 +11,12 @@ import {
   SharedValue,
   text,
 } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
 import { THRESHOLDS } from '../../../src/base/util/thresholds.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { atOldServer, replaced, withoutEventZxids } from './old-server.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let session: Session;
 let paths = 0;
 beforeAll(async () => {

@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Clock, type MultiOperation, type Session, ZabError } from 'zab-ensemble';
 import { Counter } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
 import { INTERNALS } from '../../../src/client/session/internals.ts';
 import { exactlyOnce } from '../../../src/recipes/runtime/writer/exactly-once.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { replaced } from './old-server.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let clock: Clock;
 beforeAll(async () => {
   sim = createSimulation({ seed: 3, servers: 1 });

@@ -8,10 +8,12 @@ import {
   type SubtreeReader,
   type TreeMirror,
 } from 'zab-ensemble/recipes';
-import { createSimulation, type SimClient, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { SimClient } from '../../../src/testing/client.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { atOldServer } from './old-server.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let node: EnsembleNode;
 let client: SimClient;
 let session: Session;
@@ -60,7 +62,7 @@ describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
 
   it('shows the subtree as the node does, and every later change', async () => {
     expect(shownBy(mirror, base)).toEqual(shownBy(node.tree, base));
-    expect([mirror.nodeCount, mirror.isCurrent, mirror.following, told()]).toEqual([4, true, true, []]);
+    expect([mirror.nodeCount, mirror.isCurrent, told()]).toEqual([4, true, []]);
     await session.setData(`${base}/a/b`, 'two');
     const { path, stat } = await session.create(`${base}/a/s-`, 'x', { mode: 'ephemeralSequential' });
     await sim.run(mirror.reached(stat.czxid));
@@ -168,8 +170,7 @@ it('continues in the next session, and reports what has changed in between', asy
   await sim.run(mirror.ready());
   const events: string[] = [];
   mirror.on('change', ({ type, path }) => void events.push(`${type} ${path}`));
-  for (const name of ['current', 'following'] as const)
-    mirror.on(name, (isCurrent) => void events.push(`${name}: ${isCurrent}`));
+  mirror.on('current', (isCurrent) => void events.push(`current: ${isCurrent}`));
   sim.isolate(client.id);
   await session.deleteTree('/kept/old');
   await session.create('/kept/new');
@@ -179,12 +180,10 @@ it('continues in the next session, and reports what has changed in between', asy
   await sim.run(mirror.ready());
   expect(events).toEqual([
     'current: false',
-    'following: false',
     'deleted /kept/old/below',
     'deleted /kept/old',
     'created /kept/new',
     'current: true',
-    'following: true',
   ]);
   await sim.run(kept.close());
   await expect(sim.run(mirror.ready())).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });

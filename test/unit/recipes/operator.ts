@@ -1,6 +1,7 @@
 import { type Session, ZabError } from 'zab-ensemble';
 import { keepSession } from 'zab-ensemble/recipes';
-import type { Chance, Simulation } from 'zab-ensemble/testing';
+import type { Chance } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 /** A znode that the operator has deleted, or may have. */
 export interface Deleted {
@@ -22,14 +23,14 @@ export interface OperatorOptions {
  * Half of the seeds have no such person, so that the rules also judge runs without exemptions.
  */
 export class Operator {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #deleted = new Map<string, Deleted>();
   /** Paths whose deletion is in flight, or has an unknown outcome. */
   readonly #targets = new Set<string>();
   #isStopped = false;
   #isBusy = false;
 
-  constructor(sim: Simulation, roots: readonly string[], { pause = [100, 1500], descent = 0.8 }: OperatorOptions = {}) {
+  constructor(sim: Simulator, roots: readonly string[], { pause = [100, 1500], descent = 0.8 }: OperatorOptions = {}) {
     this.#sim = sim;
     if (sim.chance.chance(0.5)) return;
     // The znode at a path can be replaced while the request is in flight.
@@ -82,7 +83,7 @@ export class Operator {
     if (outcomes.every((one) => one.status === 'fulfilled' || one.reason.outcome === 'not-done')) this.#targets.clear();
   }
 
-  #note(tree: ReturnType<Simulation['treeOf']>): void {
+  #note(tree: ReturnType<Simulator['treeOf']>): void {
     for (const path of this.#targets) {
       const znode = tree.getData(path);
       if (znode !== undefined)

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { type Session, ZabError } from 'zab-ensemble';
 import { Group, int, Lock, Membership, mirrorTree, Queue, SharedMap, SharedValue } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { replaced } from './old-server.ts';
 
 /* Recipes on a session that the application keeps at its limit of calls. */
@@ -9,12 +10,12 @@ import { replaced } from './old-server.ts';
 const LIMIT = 8;
 const TIMEOUT = 4000;
 
-const PLACES = Object.entries<(sim: Simulation) => Promise<Session>>({
+const PLACES = Object.entries<(sim: Simulator) => Promise<Session>>({
   'in process': (sim) => sim.openSession(1, { timeout: TIMEOUT }),
   'over the wire': (sim) => sim.client().connect({ timeout: TIMEOUT, maxOutstanding: LIMIT }),
 });
 
-async function started(): Promise<Simulation> {
+async function started(): Promise<Simulator> {
   const sim = createSimulation({ seed: 3, latency: [5, 10], ensemble: { maxOutstanding: LIMIT } });
   await sim.start();
   return sim;

@@ -1,13 +1,14 @@
 import { afterEach, beforeEach } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Queue, type QueueOptions, text } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 export const PATH = '/queue';
 
 /** A new simulated ensemble for each test, with a queue at {@link PATH}. */
 export class QueueBed {
-  sim!: Simulation;
+  sim!: Simulator;
 
   constructor(servers = 1) {
     beforeEach(async () => {

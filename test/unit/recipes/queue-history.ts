@@ -1,9 +1,9 @@
 import { compareZxid, type Session } from 'zab-ensemble';
-import type { Simulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { Operator } from './operator.ts';
 
 type Zxid = Session['id'];
-type Tree = ReturnType<Simulation['treeOf']>;
+type Tree = ReturnType<Simulator['treeOf']>;
 
 const FOLDERS = ['entries', 'delayed', 'set-aside'] as const;
 
@@ -33,7 +33,7 @@ export interface HistoryRules {
  * server that applies it. No two elements may have the same value.
  */
 export class QueueHistory {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #rules: HistoryRules;
   readonly #elements = new Map<string, Element>();
   /** When each element was put, ms of simulated time. */
@@ -44,7 +44,7 @@ export class QueueHistory {
   #lastRemoval: Zxid | undefined;
   #breach: string | undefined;
 
-  constructor(sim: Simulation, rules: HistoryRules) {
+  constructor(sim: Simulator, rules: HistoryRules) {
     this.#sim = sim;
     this.#rules = rules;
     sim.addProbe({ applied: (_server, _txn, tree) => this.#follow(tree) });

@@ -1,10 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { json, keepSession, Queue, type QueueOptions, text } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
-let clock: ReturnType<Simulation['machine']>['clock'];
+let sim: Simulator;
+let clock: ReturnType<Simulator['machine']>['clock'];
 beforeAll(async () => {
   sim = createSimulation({ seed: 12 });
   await sim.start();

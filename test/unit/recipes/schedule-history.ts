@@ -1,7 +1,7 @@
 import { compareZxid, type Session } from 'zab-ensemble';
-import type { Simulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-type Tree = ReturnType<Simulation['treeOf']>;
+type Tree = ReturnType<Simulator['treeOf']>;
 type End = 'finished' | 'threw' | 'gave up';
 
 /** One call of the job, as the job itself saw it. */
@@ -39,7 +39,7 @@ export class ScheduleHistory {
   #next: number | undefined;
   #breach: string | undefined;
 
-  constructor(sim: Simulation, terms: Terms) {
+  constructor(sim: Simulator, terms: Terms) {
     this.#terms = terms;
     sim.addProbe({ applied: (_server, _txn, tree) => this.#follow(tree) });
     sim.always('Schedule', () => {

@@ -8,12 +8,13 @@ import {
   type ScheduleOptions,
   SharedValue,
 } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { aborted } from './activities.ts';
 
 const EVERY = 60_000;
 
-let sim: Simulation;
+let sim: Simulator;
 let events: unknown[][];
 /** The due time and the attempt of each call of a job. */
 let calls: [due: number, attempt: number][];

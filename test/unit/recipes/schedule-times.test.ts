@@ -2,8 +2,9 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Clock } from 'zab-ensemble';
 import { type CronScheduleOptions, Schedule, type ScheduleOptions } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
 import { timetableOf } from '../../../src/recipes/schedules/timetable.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { replaced } from './old-server.ts';
 
 const DAY = 86_400_000;
@@ -71,7 +72,7 @@ describe('a cron expression', () => {
   });
 });
 
-let sim: Simulation;
+let sim: Simulator;
 let clock: Clock;
 let dues: number[];
 /** How far the server's clock is off. */

@@ -1,9 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { type LockOptions, Semaphore } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let options: LockOptions;
 beforeAll(async () => {
   sim = createSimulation({ seed: 7 });

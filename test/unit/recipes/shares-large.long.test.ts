@@ -2,10 +2,11 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Clock, Session } from 'zab-ensemble';
 import { json, Partitioner, Schedule, SharedValue, type Term } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
 import { slotOf, slotWork } from '../../../src/recipes/partitioner/slots.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let clock: Clock;
 let held: Set<string>;
 let faults: string[];

@@ -1,8 +1,9 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { EnsembleNode, Session } from 'zab-ensemble';
 import { keepSession, Partitioner, Schedule } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
 import { divide, type Plan } from '../../../src/recipes/partitioner/divide.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 const ITEMS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 
@@ -39,7 +40,7 @@ describe('the assignment of items', () => {
   });
 });
 
-let sim: Simulation;
+let sim: Simulator;
 let node: EnsembleNode;
 beforeAll(async () => {
   sim = createSimulation({ seed: 5 });

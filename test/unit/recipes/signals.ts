@@ -1,5 +1,4 @@
-import type { Simulation } from 'zab-ensemble/testing';
-import { HOLDS } from '../../../src/testing/checks/holds.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { Client } from './contest.ts';
 
 export interface HoldFacts {
@@ -22,11 +21,11 @@ interface Entry extends HoldFacts {
  * The rule that at most `limit` holders of a resource have clear signals. A paused process does not count.
  */
 export class ClearSignals {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #limit: number;
   readonly #holds = new Map<string, Set<Entry>>();
 
-  constructor(sim: Simulation, limit = 1) {
+  constructor(sim: Simulator, limit = 1) {
     this.#sim = sim;
     this.#limit = limit;
     sim.always('ClearSignals', () => {
@@ -50,10 +49,9 @@ export class ClearSignals {
   }
 
   #check(resource: string, entries: Set<Entry>): void {
-    const { now, kernel } = this.#sim;
+    const { now, holds } = this.#sim;
     for (const entry of entries)
       if (entry.signal.aborted || entry.life !== entry.client.machine.life) entries.delete(entry);
-    const holds = HOLDS.get(kernel)!;
     const clear = [...entries].filter(({ client }) => !holds.isUnaware(client.machine, client.timeout));
     const isBroken = (all: readonly Entry[]): boolean =>
       all.length > this.#limit && all.some(({ isShared }) => !isShared);

@@ -17,10 +17,11 @@ import {
   SharedValue,
   text,
 } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { replaced } from './old-server.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 beforeEach(async () => {
   sim = createSimulation({ seed: 3 });
   await sim.start();

@@ -1,11 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { int, Queue, SharedMap, SharedValue } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 /* No result rests on an outdated read. The far instance learns of the near one's writes 30 ms late. */
 
 const DISTANCE = 30;
-let sim: Simulation;
+let sim: Simulator;
 let near: Awaited<ReturnType<typeof open>>;
 let far: typeof near;
 

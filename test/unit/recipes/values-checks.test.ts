@@ -12,10 +12,11 @@ import {
   type StandardSchema,
   text,
 } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
 import { encoded } from '../../../src/recipes/values/codecs.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let session: Session;
 beforeAll(async () => {
   sim = createSimulation({ seed: 6, servers: 1 });

@@ -1,10 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Counter, IdAllocator, int, json, type KeptSession, keepSession, SharedValue } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
-let sim: Simulation;
-let options: { clock: ReturnType<Simulation['machine']>['clock'] };
+let sim: Simulator;
+let options: { clock: ReturnType<Simulator['machine']>['clock'] };
 beforeAll(async () => {
   sim = createSimulation({ seed: 11 });
   await sim.start();
@@ -93,7 +94,7 @@ describe('a value that is followed', () => {
     live.on('change', (now) => told.push(`${now.value}`));
     live.on('unreadable', ({ code }) => told.push(code));
     const toldOf = (what: string) => sim.until(() => told.at(-1) === what);
-    expect([live.current.value, live.isCurrent, live.isStale]).toEqual([[], true, false]);
+    expect([live.current.value, live.isCurrent]).toEqual([[], true]);
     await sim.run(value.set(['a']));
     await toldOf('a');
     await sim.run(session.setData('/values/live', '{'));
@@ -110,7 +111,7 @@ describe('a value that is followed', () => {
     await sim.run(live.close());
     await sim.run(value.set(['c']));
     await sim.advance(1000);
-    expect([told.at(-1), live.isStale]).toEqual(['', true]);
+    expect([told.at(-1), live.isCurrent]).toEqual(['', false]);
     await sim.run(kept.close());
   });
 
@@ -135,7 +136,7 @@ describe('a value that is followed', () => {
     live.on('end', (error) => ends.push(error));
     await sim.run(expire(session));
     await sim.until(() => ends.length === 1);
-    expect([ends[0], live.isStale]).toEqual([expect.objectContaining({ code: 'SESSION_EXPIRED' }), true]);
+    expect([ends[0], live.isCurrent]).toEqual([expect.objectContaining({ code: 'SESSION_EXPIRED' }), false]);
   });
 
   it('rejects invalid arguments with the reason, and creates no znode', async () => {

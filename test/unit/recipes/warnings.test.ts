@@ -11,12 +11,13 @@ import {
   SharedValue,
   text,
 } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 const PATH = '/recipe';
 const SECRET = { acl: [{ perms: 31, scheme: 'digest', id: 'owner:hash' }] };
 
-let sim: Simulation;
+let sim: Simulator;
 let session: Session;
 let warnings: string[];
 

@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import type { EnsembleNode } from 'zab-ensemble';
 import * as recipes from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 /* Crosses every kind of work with every recipe inside it and every way to end. The manual's table has the outcomes. */
 
@@ -83,7 +84,7 @@ const OTHERS: Record<string, Use> = {
   mirrorTree: (session, path) => recipes.mirrorTree(session, path).ready(),
 };
 
-const EVENTS: Record<string, (sim: Simulation, node: EnsembleNode) => Promise<unknown>> = {
+const EVENTS: Record<string, (sim: Simulator, node: EnsembleNode) => Promise<unknown>> = {
   async failover(sim) {
     sim.crash(sim.leader!);
     await sim.advance(TIMEOUT);

@@ -1,12 +1,13 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Queue, Schedule, SharedMap, text } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 const HOUR = 3_600_000;
 const DELAY = 20_000;
 
-let sim: Simulation;
+let sim: Simulator;
 let leader: number;
 let followers: number[];
 /** The correct wall clock, minus the time of the simulation. */

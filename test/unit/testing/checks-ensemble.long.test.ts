@@ -1,19 +1,19 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { runSeed } from '../../../src/testing/explore/run.ts';
 import type { Violation } from '../../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Outbox } from '../../../src/zab/outbox.ts';
 import { Peer } from '../../../src/zab/peer.ts';
 import { begin, create, level } from '../../simulation/scenarios/kit.ts';
 
 /* With a fault in the replica or its disk, the check of the right rule is the first to report. */
 
-type Fault = (sim: Simulation) => unknown;
+type Fault = (sim: Simulator) => unknown;
 
 afterEach(() => void vi.restoreAllMocks());
 
 /** Writes, a failover, and the return of the former leader with an uncommitted write. */
-async function failover(sim: Simulation): Promise<void> {
+async function failover(sim: Simulator): Promise<void> {
   const leader = sim.leader!;
   const others = sim.servers.filter((id) => id !== leader);
   const session = await sim.openSession(leader);

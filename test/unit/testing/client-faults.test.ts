@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { FAULT_KINDS, type Fault, type FaultKind } from '../../../src/testing/explore/faults.ts';
 import { type RunOptions, runSeed } from '../../../src/testing/explore/run.ts';
-import type { Simulation } from '../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
 
 const QUICK = { simulation: { ensemble: { tickTime: 200 } }, duration: 2000 } satisfies Partial<RunOptions>;
 
-const withClients = (count: number) => async (sim: Simulation) => {
+const withClients = (count: number) => async (sim: Simulator) => {
   for (let i = 0; i < count; i++) sim.client();
 };
 

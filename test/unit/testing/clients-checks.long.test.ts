@@ -4,8 +4,8 @@ import type { ErrorCode } from '../../../src/base/model/errors.ts';
 import type { Stat } from '../../../src/base/model/records.ts';
 import { makeZxid, ZXID_NONE } from '../../../src/base/model/zxid.ts';
 import type { Octets } from '../../../src/base/util/bytes.ts';
-import type { Call, CallOutcome, Part } from '../../../src/testing/clients/call-history.ts';
-import { checkRegisters } from '../../../src/testing/clients/registers.ts';
+import type { Call, CallOutcome, Part } from '../../simulation/workload/call-history.ts';
+import { checkRegisters } from '../../simulation/workload/registers.ts';
 import { clientRun, conclude } from './clients-rig.ts';
 
 const PATH = '/w/r0';

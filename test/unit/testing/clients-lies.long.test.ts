@@ -4,11 +4,11 @@ import type { Session } from '../../../src/api/session.ts';
 import type { WatchEvent, Watcher } from '../../../src/api/watches.ts';
 import { ZabError } from '../../../src/base/model/errors.ts';
 import { ZXID_NONE } from '../../../src/base/model/zxid.ts';
-import type { Call } from '../../../src/testing/clients/call-history.ts';
-import type { Handle } from '../../../src/testing/clients/handle.ts';
-import { LostWatch } from '../../../src/testing/clients/lost-watch.ts';
 import type { Program } from '../../../src/testing/program.ts';
 import type { ZnodeData } from '../../../src/tree/znode-data.ts';
+import type { Call } from '../../simulation/workload/call-history.ts';
+import type { Handle } from '../../simulation/workload/handle.ts';
+import { LostWatch } from '../../simulation/workload/lost-watch.ts';
 import { type ClientRunOptions, clientRun, conclude, overlay, withSessions } from './clients-rig.ts';
 
 /*

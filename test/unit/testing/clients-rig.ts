@@ -1,12 +1,13 @@
 import type { EnsembleNode } from '../../../src/api/node.ts';
 import type { Session } from '../../../src/api/session.ts';
-import type { ClientOptions } from '../../../src/testing/client.ts';
-import type { WorkloadPlan } from '../../../src/testing/clients/plan.ts';
-import { Workload, type WorkloadOptions, type WorkloadStatistics } from '../../../src/testing/clients/workload.ts';
+import type { ClientOptions } from '../../../src/testing/api/client.ts';
 import type { Violation } from '../../../src/testing/probes/probe.ts';
 import type { Program } from '../../../src/testing/program.ts';
-import { createSimulation, type Simulation, type SimulationOptions } from '../../../src/testing/simulation.ts';
+import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
+import type { WorkloadPlan } from '../../simulation/workload/plan.ts';
+import { Workload, type WorkloadOptions, type WorkloadStatistics } from '../../simulation/workload/workload.ts';
 
 /** A plan in which everything happens, not too much of it at once. */
 export const PLAN: WorkloadPlan = {
@@ -44,7 +45,7 @@ export const PLAN: WorkloadPlan = {
 };
 
 export interface ClientRun {
-  readonly sim: Simulation;
+  readonly sim: Simulator;
   readonly workload: Workload;
   readonly violations: Violation[];
 }

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { OpenFile, OpenMode } from '../../../src/seams/file-system.ts';
-import type { Remains } from '../../../src/testing/disk/disk.ts';
-import type { CrashMoment } from '../../../src/testing/disk/disk-faults.ts';
+import type { CrashMoment, Remains } from '../../../src/testing/disk/disk-faults.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { LabDisk } from './lab-disk.ts';
 

@@ -9,14 +9,13 @@ import {
   type RunOptions,
   type RunResult,
   replay,
-  runSeed,
-  type Simulation,
-  shrink,
-  traceOf,
   Violation,
 } from 'zab-ensemble/testing';
 import { Progress } from '../../../src/testing/explore/progress.ts';
+import { runSeed } from '../../../src/testing/explore/run.ts';
 import { Shrinker } from '../../../src/testing/explore/shrink.ts';
+import type { Simulator } from '../../../src/testing/simulator.ts';
+import { shrink, traceOf } from '../../simulation/sim/failing-runs.ts';
 
 /** Small and quick: three servers, a short time of faults. */
 const QUICK = { simulation: { ensemble: { tickTime: 100 } }, duration: 2000 } as const;
@@ -167,13 +166,13 @@ test('a trace is text that reproduces the failure', async () => {
   const text = traceOf(found);
   expect(JSON.parse(text)).toMatchObject({ seed: 1, digest: found.digest, failure: found.failure?.message });
   expect(JSON.parse(text).story.join('\n')).toContain('partition: 2 | 1,3');
-  // The faults come from the trace, whatever the options say.
-  expect(stamp(await replay(text, onePartition))).toEqual(stamp(found));
+  const { seed, faults } = JSON.parse(text);
+  expect(stamp(await replay(seed, { ...onePartition, faults }))).toEqual(stamp(found));
 });
 
 test('stopAtFirst: false runs all seeds and returns the failures', async () => {
   const seen: number[] = [];
-  const scenario = async (sim: Simulation): Promise<void> => {
+  const scenario = async (sim: Simulator): Promise<void> => {
     if (sim.seed % 2 === 0) throw new Error(`seed ${sim.seed} is even`);
   };
   const { runs, events, failures } = await explore({
@@ -267,10 +266,10 @@ test('the setup completes before the first fault', async () => {
 test('unawaited work neither crashes the host when a run fails nor continues afterwards', async () => {
   const rejected = vi.fn();
   process.on('unhandledRejection', rejected);
-  const monitor = async (sim: Simulation): Promise<void> => {
+  const monitor = async (sim: Simulator): Promise<void> => {
     for (;;) await sim.advance(10);
   };
-  const sims: Simulation[] = [];
+  const sims: Simulator[] = [];
   for (const how of ['throws', 'breaks a rule'] as const) {
     const { failure } = await runSeed(1, {
       ...QUICK,

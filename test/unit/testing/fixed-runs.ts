@@ -1,6 +1,7 @@
 import type { Session } from '../../../src/api/session.ts';
 import { runSeed } from '../../../src/testing/explore/run.ts';
-import { createSimulation, type Simulation, type SimulationOptions } from '../../../src/testing/simulation.ts';
+import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 
 /** An ensemble of which nothing is left to defaults that may change. */
 const OPTIONS: Omit<SimulationOptions, 'seed'> = {
@@ -22,7 +23,7 @@ const OPTIONS: Omit<SimulationOptions, 'seed'> = {
 };
 
 /** Writes of all kinds one after the other, whatever becomes of each; the order of all answers is what counts. */
-async function write(sim: Simulation, session: Session, count: number, pause = 40): Promise<void> {
+async function write(sim: Simulator, session: Session, count: number, pause = 40): Promise<void> {
   for (let i = 0; i < count; i++) {
     const path = `/n${sim.chance.below(8)}`;
     const kind = sim.chance.below(4);

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createSimulation, type Fault, runSeed, shrink } from 'zab-ensemble/testing';
+import { createSimulation, type Fault } from 'zab-ensemble/testing';
+import { runSeed } from '../../../src/testing/explore/run.ts';
+import { shrink } from '../../simulation/sim/failing-runs.ts';
 
 async function started(options = {}) {
   const sim = createSimulation({ seed: 1, fleet: true, ...options });

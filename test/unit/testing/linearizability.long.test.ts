@@ -1,9 +1,5 @@
 import { expect, test } from 'vitest';
-import {
-  checkLinearizable,
-  type Operation,
-  type SequentialModel,
-} from '../../../src/testing/clients/linearizability.ts';
+import { checkLinearizable, type Operation, type SequentialModel } from '../../../src/testing/linearizability.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 
 const register: SequentialModel<number> = { initial: 0, key: String };

@@ -3,7 +3,8 @@ import { fileStorage } from '../../../src/io/storage/file-storage.ts';
 import { tcpTransport } from '../../../src/io/transport/tcp.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';
-import { createSimulation, type ProcessParts, type SimulationOptions } from '../../../src/testing/simulation.ts';
+import type { ProcessParts, SimulationOptions } from '../../../src/testing/simulation-options.ts';
+import { createSimulation } from '../../../src/testing/simulator.ts';
 
 async function writeAndLosePower(options: Omit<SimulationOptions, 'seed'>): Promise<void> {
   using sim = createSimulation({ seed: 1, ...options });

@@ -9,7 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createGzip, gzip, gzipSync } from 'node:zlib';
 import { parseAstAsync } from 'rollup/parseAst';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { createSimulation, explore, runSeed } from '../../../src/testing/index.ts';
+import { runSeed } from '../../../src/testing/explore/run.ts';
+import { createSimulation, explore } from '../../../src/testing/index.ts';
 import { eventually } from '../../support/waiting.ts';
 
 const THIS_FILE = new URL(import.meta.url);

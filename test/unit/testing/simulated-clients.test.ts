@@ -2,17 +2,18 @@ import { expect, test } from 'vitest';
 import { ProcessDied } from '../../../src/testing/awaitable.ts';
 import { Coverage } from '../../../src/testing/probes/coverage.ts';
 import type { WireProbe } from '../../../src/testing/probes/wire-tap.ts';
-import { createSimulation, type Simulation, type SimulationOptions } from '../../../src/testing/simulation.ts';
+import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 
 const TICK = 500;
 
-async function started(seed: number, options: Omit<SimulationOptions, 'seed'> = {}): Promise<Simulation> {
+async function started(seed: number, options: Omit<SimulationOptions, 'seed'> = {}): Promise<Simulator> {
   const sim = createSimulation({ seed, ...options, ensemble: { tickTime: TICK, ...options.ensemble } });
   await sim.start();
   return sim;
 }
 
-const followersOf = (sim: Simulation): number[] => sim.participants.filter((id) => id !== sim.leader);
+const followersOf = (sim: Simulator): number[] => sim.participants.filter((id) => id !== sim.leader);
 
 test('a network session behaves like any other, and runs on its own machine', async () => {
   const sim = await started(1);

@@ -4,7 +4,8 @@ import timers from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../src/index.ts';
-import { createSimulation, runSeed } from '../../../src/testing/index.ts';
+import { runSeed } from '../../../src/testing/explore/run.ts';
+import { createSimulation } from '../../../src/testing/index.ts';
 import { eventually } from '../../support/waiting.ts';
 
 const { setTimeout: loadedSetTimeout } = globalThis;

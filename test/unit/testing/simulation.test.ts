@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { ProcessDied } from '../../../src/testing/awaitable.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
-import { NoopProbe } from '../../../src/testing/probes/probe.ts';
-import { createSimulation, type Simulation, Violation } from '../../../src/testing/simulation.ts';
+import { NoopProbe, Violation } from '../../../src/testing/probes/probe.ts';
+import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 
 /** What became of a promise: 'done', or the error's code or name. */
 const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
@@ -14,13 +14,13 @@ const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
 async function started(
   seed: number,
   options: Omit<Parameters<typeof createSimulation>[0], 'seed'> = {},
-): Promise<Simulation> {
+): Promise<Simulator> {
   const sim = createSimulation({ seed, ...options });
   await sim.start();
   return sim;
 }
 
-const followerOf = (sim: Simulation): number => sim.participants.find((id) => id !== sim.leader)!;
+const followerOf = (sim: Simulator): number => sim.participants.find((id) => id !== sim.leader)!;
 
 // ---- making and starting ----
 

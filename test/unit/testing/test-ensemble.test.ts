@@ -42,7 +42,7 @@ describe('starting', () => {
   });
 
   test('node options apply to every node, also after a restart', async () => {
-    const ensemble = await start({ tickTime: 500, procedures: { nothing: () => [] } });
+    const ensemble = await start({ tickTime: 500, procedures: { nothing: () => {} } });
     await ensemble.restart((await ensemble.leader()).id);
     for (const node of ensemble.nodes) {
       const session = await node.openSession({ timeout: 1 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { makeZxid, ZXID_NONE } from '../../../src/base/model/zxid.ts';
-import { CommittedHistory } from '../../../src/testing/clients/committed.ts';
-import { PersistentCheck } from '../../../src/testing/clients/watch-checks.ts';
 import { CONFIG_PATH } from '../../../src/tree/paths.ts';
 import { ZnodeTree } from '../../../src/tree/tree.ts';
+import { CommittedHistory } from '../../simulation/workload/committed.ts';
+import { PersistentCheck } from '../../simulation/workload/watch-checks.ts';
 
 test.each([
   ['/', true, 2, true],

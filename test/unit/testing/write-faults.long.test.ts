@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Lock } from 'zab-ensemble/recipes';
-import { explore, type Fault, replay, runSeed, type Scenario, traceOf } from 'zab-ensemble/testing';
+import { explore, type Fault, replay, type Scenario } from 'zab-ensemble/testing';
+import { runSeed } from '../../../src/testing/explore/run.ts';
 
 /** A scenario that ends when its work is done, which takes some milliseconds without a fault. */
 const brief: Scenario = async (sim) => {
@@ -27,7 +28,7 @@ test.for([false, true])('faults hit a brief scenario, and are counted, with flee
   expect(totals.plannedFaults).toBe(sum(({ faults }) => faults.length));
   for (const { injectedFaults } of results) expect(injectedFaults).toBeGreaterThan(1);
   expect(warned()).toEqual([]);
-  expect((await replay(traceOf(results[0]), options)).digest).toBe(results[0].digest);
+  expect((await replay(results[0].seed, { ...options, faults: results[0].faults })).digest).toBe(results[0].digest);
 });
 
 test.for([

@@ -92,7 +92,7 @@ export function dump(tree: ZnodeTree): unknown {
   const owners: Record<string, string> = {};
   const top = table.find('');
   for (let slot = top; slot !== 0; slot = table.following(slot, top)) {
-    const words = [...table.page(slot).subarray(table.at(slot), table.at(slot) + STAT_WORDS)];
+    const words = [...table.words(slot).subarray(0, STAT_WORDS)];
     const path = table.path(slot);
     // The stats of a quota that was taken away stay as they happened to be.
     const stale = path.endsWith('/zookeeper_stats') && !tree.has(path.replace(/stats$/, 'limits'));
@@ -106,7 +106,7 @@ export function dump(tree: ZnodeTree): unknown {
     if (tree.owners.ttls.has(slot)) owners[path] = 'ttl';
   }
   for (const slots of tree.owners.sets()) {
-    for (const slot of slots) owners[table.path(slot)] = longAt(table.page(slot), table.at(slot) + 13).toString(16);
+    for (const slot of slots) owners[table.path(slot)] = longAt(table.words(slot), 13).toString(16);
   }
   const sessions = [...tree.sessions.values()].map((s) => `${s.id.toString(16)} ${s.timeout}`).sort();
   return {

@@ -66,7 +66,8 @@ export const pingExtension = (): Required<PingExtension> & { readonly further: u
   age: 70_002,
   clock: 4_102_444_800_456,
   further: [
-    { text: AWKWARD_TEXT, numbers: [0xffffffff, 0, 2 ** 40 + 9], none: null, empty: [], nested: { flag: false } },
+    { text: AWKWARD_TEXT, numbers: [0xffffffff, 0, 2 ** 40 + 9], none: null, list: [], nested: { flag: false } },
+    { list: [null, 'x'], nested: { flag: true } },
   ],
 });
 

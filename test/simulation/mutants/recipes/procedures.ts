@@ -64,8 +64,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a refusal or a throw writes nothing',
     rule: 'transfers',
     file: prepare,
-    find: "if ('err' in outcome) this.#discardParts();",
-    replace: "if ('err' in outcome) this.#err = 0;",
+    find: 'if (outcome.err !== undefined) this.#discardParts();',
+    replace: 'if (outcome.err !== undefined) this.#err = 0;',
     seeds: 5,
   },
   {

@@ -1,8 +1,9 @@
 import { backup } from '../../../../src/operations/archive/backup.ts';
 import type { OwnRunOptions } from '../../../../src/testing/explore/run.ts';
 import { RESTORE_TIME } from '../../../../src/testing/fleet/fleet.ts';
+import { Violation } from '../../../../src/testing/probes/probe.ts';
 import { DATA_DIR } from '../../../../src/testing/server.ts';
-import { type Simulation, Violation } from '../../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import { singleServerFiles } from '../../../unit/operations/fleet/data.ts';
 import { Past } from '../../scenarios/past.ts';
@@ -44,7 +45,7 @@ class Disasters implements World {
   readonly #staging: Site;
   #production: Site;
 
-  constructor(readonly sim: Simulation) {
+  constructor(readonly sim: Simulator) {
     const { chance, kernel } = sim;
     const every = chance.pick([1000, 2000, 2000, 2000, 3000, 3000, 3000, 4000, 5000, 15_000]);
     const backups = { every, keep: chance.pick([1, 1, 2, 3]), restore: true };

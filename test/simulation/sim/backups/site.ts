@@ -1,16 +1,16 @@
 import type { Sockets } from '../../../../src/seams/sockets.ts';
 import type { BackupSettings } from '../../../../src/server/options/backups.ts';
-import { FLEETS } from '../../../../src/testing/fleet/fleet.ts';
 import { type Launch, SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { ProbeFanOut } from '../../../../src/testing/probes/fan-out.ts';
-import { type Simulation, Violation } from '../../../../src/testing/simulation.ts';
+import { Violation } from '../../../../src/testing/probes/probe.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import type { PastFile } from '../../scenarios/past.ts';
 import type { BackupRules, Owner } from './rules.ts';
 import type { SimStore } from './store.ts';
 
 /** What the sites of a run share. */
 export interface World {
-  readonly sim: Simulation;
+  readonly sim: Simulator;
   readonly store: SimStore;
   readonly rules: BackupRules;
   /** The unused server ids. */
@@ -55,7 +55,7 @@ export class Site {
   /** Starts an instance whose disk has only these files. */
   add(files: readonly PastFile[] = []): void {
     const { sim, rules, ids } = this.world;
-    const fleet = FLEETS.get(sim)!;
+    const fleet = sim.fleet!;
     const { id, setup } = fleet.provision(ids.pop());
     sim.removeServer(id);
     const probes = new ProbeFanOut([

@@ -1,12 +1,12 @@
 import { getOrAdd } from '../../../../src/base/util/get-or-add.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
 import type { Sockets } from '../../../../src/seams/sockets.ts';
-import { FLEETS, type SimFleet } from '../../../../src/testing/fleet/fleet.ts';
+import type { SimFleet } from '../../../../src/testing/fleet/fleet.ts';
 import { type Launch, SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { encrypting } from '../../../../src/testing/fleet/secret-sockets.ts';
 import { ProbeFanOut } from '../../../../src/testing/probes/fan-out.ts';
 import { Violation } from '../../../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import { FIRST_CLIENT } from '../../../../src/testing/time/trace.ts';
 import { ApplicationThread } from './application.ts';
@@ -64,8 +64,8 @@ export class Environment {
   readonly #circumstances = new Map<number, Circumstances>();
 
   /** Must be created before an instance starts. */
-  constructor(readonly sim: Simulation) {
-    this.fleet = FLEETS.get(sim)!;
+  constructor(readonly sim: Simulator) {
+    this.fleet = sim.fleet!;
     this.fleet.surroundings = { launch: (instance) => this.#launch(instance), nextId: () => this.nextId };
     sim.addProbe({
       role: (_id, _role, _leader, epoch) => (this.epoch = Math.max(this.epoch, epoch)),

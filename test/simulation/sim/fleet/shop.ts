@@ -1,6 +1,7 @@
 import type { EnsembleNode } from 'zab-ensemble';
 import { int, Lock, Queue, Schedule, SharedMap } from 'zab-ensemble/recipes';
-import { type Program, type Simulation, Violation } from 'zab-ensemble/testing';
+import { type Program, Violation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 
 const TIMEOUT = 10_000;
 const EXPECTED = ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'NODE_STOPPED', 'OPERATION_TIMEOUT'];
@@ -17,7 +18,7 @@ const PATIENCE = 120_000;
  * - ShopGoesOn: after the faults every instance updates the map and gets the lock.
  */
 export class Shop {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #results = new Set<unknown>();
   readonly #tokens = new Set<unknown>();
   readonly #times = new Set<unknown>();
@@ -31,7 +32,7 @@ export class Shop {
   #jobs = 0;
 
   constructor(
-    sim: Simulation,
+    sim: Simulator,
     readonly clocksJump = false,
   ) {
     this.#sim = sim;

@@ -1,4 +1,4 @@
-import type { Simulation } from '../../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import type { Chance } from '../../../../src/testing/time/chance.ts';
 
 /** Whom a server reaches. `deaf` and `mute` lose one direction of every link, and `some` any direction of any. */
@@ -16,13 +16,13 @@ export type Ailment =
 
 /** Faults that last until the end of a run. Each method adds one, and {@link begin} starts them all at once. */
 export class LastingFaults {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #chance: Chance;
   readonly #cuts: [from: number, to: number][] = [];
   readonly #ailments = new Map<number, Ailment>();
   #isOver = false;
 
-  constructor(sim: Simulation, chance: Chance) {
+  constructor(sim: Simulator, chance: Chance) {
     this.#sim = sim;
     this.#chance = chance;
   }

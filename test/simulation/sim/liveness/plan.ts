@@ -2,7 +2,8 @@ import { drawFaults, FAULT_KINDS } from '../../../../src/testing/explore/faults.
 import { together } from '../../../../src/testing/explore/finale.ts';
 import type { RunControl } from '../../../../src/testing/explore/run.ts';
 import { Violation } from '../../../../src/testing/probes/probe.ts';
-import type { SharedOptions, Simulation } from '../../../../src/testing/simulation.ts';
+import type { SharedOptions } from '../../../../src/testing/simulation-options.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import type { Plan } from '../proof.ts';
 import { SCALED_REQUEST_BYTES } from '../scarce-plans.ts';
@@ -74,17 +75,17 @@ function drawTiming(chance: Chance, { hangs = false }: Situation): SharedOptions
  * Without `leaderTimeout` a silent leader is noticed only after `syncLimit`, and so is a hung disk. Each server outside
  * a quorum may then win one election in vain, which costs `initLimit`. The election itself gets the usual bound.
  */
-function boundOf(sim: Simulation, situation: Situation, { leaderTimeout }: SharedOptions): number {
+function boundOf(sim: Simulator, situation: Situation, { leaderTimeout }: SharedOptions): number {
   const usual = situation.isHealed ? AFTER_HEAL : DESPITE_FAULTS;
   if (leaderTimeout !== 0 && !situation.hangs) return usual;
   const inVain = situation.isHealed ? 1 : sim.participants.length - quorumOf(sim);
   return usual + (SYNC_LIMIT + inVain * INIT_LIMIT) * sim.tickTime;
 }
 
-const quorumOf = (sim: Simulation): number => (sim.participants.length >> 1) + 1;
+const quorumOf = (sim: Simulator): number => (sim.participants.length >> 1) + 1;
 
 async function run(
-  sim: Simulation,
+  sim: Simulator,
   control: RunControl,
   situation: Situation,
   timing: SharedOptions,
@@ -156,7 +157,7 @@ async function run(
 }
 
 /** The servers whose processes have not read their disks yet. The set stays up to date. */
-function startingServers(sim: Simulation): ReadonlySet<number> {
+function startingServers(sim: Simulator): ReadonlySet<number> {
   const starting = new Set<number>();
   sim.addProbe({
     booted: (id) => void starting.add(id),
@@ -166,5 +167,5 @@ function startingServers(sim: Simulation): ReadonlySet<number> {
   return starting;
 }
 
-const latestEpoch = (sim: Simulation): number =>
+const latestEpoch = (sim: Simulator): number =>
   Math.max(...sim.servers.filter((id) => sim.isUp(id)).map((id) => sim.node(id).epoch));

@@ -1,7 +1,7 @@
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import type { RunControl } from '../../../../src/testing/explore/run.ts';
 import { Violation } from '../../../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import type { Chance } from '../../../../src/testing/time/chance.ts';
 import { Packet } from '../../../../src/zab/messages.ts';
 import { SCALED } from '../scarce-plans.ts';
@@ -25,7 +25,7 @@ const IDLE_PAUSE = 100;
  * The leader has a small account, and can read its log more slowly than it writes, as in a busy event loop. All servers
  * must serve at the start. Resolves to the number of synchronisations that the member began.
  */
-export async function returnUnderWrites(sim: Simulation, control: RunControl, chance: Chance): Promise<number> {
+export async function returnUnderWrites(sim: Simulator, control: RunControl, chance: Chance): Promise<number> {
   Object.assign(THRESHOLDS, SCALED, SMALL_CONTAINER, { fileReadBytes: chance.pick([30, 100, 10_000]) });
   const leader = sim.leader!;
   const member = chance.pick(sim.servers.filter((id) => id !== leader));

@@ -1,11 +1,11 @@
-import type { Simulation } from '../../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import type { Chance } from '../../../../src/testing/time/chance.ts';
 import type { Ailment, LastingFaults, Reach } from './lasting-faults.ts';
 import type { Writers } from './writers.ts';
 
 /** What a situation is drawn for. */
 export interface Scene {
-  readonly sim: Simulation;
+  readonly sim: Simulator;
   readonly chance: Chance;
   readonly faults: LastingFaults;
   readonly writers: Writers;

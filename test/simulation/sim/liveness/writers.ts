@@ -2,14 +2,14 @@ import type { Session } from '../../../../src/api/session.ts';
 import { ZabError } from '../../../../src/base/model/errors.ts';
 import { ProcessDied } from '../../../../src/testing/awaitable.ts';
 import { Violation } from '../../../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../../../src/testing/simulation.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 
 /** How often a server that has not written yet is asked again, ms. */
 const RETRY = 50;
 
 /** The application of each server: it has one session, and one write at a time. */
 export class Writers {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #sessions = new Map<number, Session>();
   readonly #busy = new Set<number>();
   /** When the last acknowledged write of each server was issued. */
@@ -17,7 +17,7 @@ export class Writers {
   readonly #acknowledged: string[] = [];
   #writes = 0;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     this.#sim = sim;
     sim.addProbe({ booted: (id) => void this.#sessions.delete(id) });
   }

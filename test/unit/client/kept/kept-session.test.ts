@@ -1,9 +1,10 @@
 import { beforeAll, expect, it } from 'vitest';
 import { type EnsembleNode, type Session, ZabError } from 'zab-ensemble';
 import { keepSession, Lock, Registration } from 'zab-ensemble/recipes';
-import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { createSimulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 
-let sim: Simulation;
+let sim: Simulator;
 let node: EnsembleNode;
 beforeAll(async () => {
   sim = createSimulation({ seed: 3 });

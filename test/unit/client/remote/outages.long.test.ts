@@ -2,7 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { keepSession } from '../../../../src/client/kept/kept-session.ts';
 import { tcpTransport } from '../../../../src/io/transport/tcp.ts';
 import { MemberSearch } from '../../../../src/server/node/joining/member-search.ts';
-import { type ClientOptions, createSimulation, Machine, type Simulation } from '../../../../src/testing/index.ts';
+import { type ClientOptions, createSimulation } from '../../../../src/testing/index.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
+import { Machine } from '../../../../src/testing/time/machine.ts';
 import { Side } from '../../testing/network-kit.ts';
 
 /* Clients on a network that drops packets, with the retransmission timers of TCP. */
@@ -10,7 +12,7 @@ import { Side } from '../../testing/network-kit.ts';
 const BOUND = 3000;
 const SEEDS = Array.from({ length: Number(process.env.SEEDS ?? 1) }, (_, seed) => seed);
 
-async function start(seed: number, servers = 1): Promise<Simulation> {
+async function start(seed: number, servers = 1): Promise<Simulator> {
   const ensemble = { maxSessionTimeout: 200_000, leaderTimeout: 1000, reconfigEnabled: true };
   const sim = createSimulation({ seed, servers, ensemble });
   sim.network.backoff = true;
@@ -19,7 +21,7 @@ async function start(seed: number, servers = 1): Promise<Simulation> {
 }
 
 /** Starts a client with a kept session that writes all the time. */
-function startWriter(sim: Simulation, options: ClientOptions) {
+function startWriter(sim: Simulator, options: ClientOptions) {
   const seen = { id: sim.client('writer').id, writtenAt: -1, failures: 0 };
   sim.client('writer').spawn(async ({ connect, clock, sleep }) => {
     const kept = keepSession((signal) => connect({ ...options, signal }), { clock });
@@ -98,8 +100,8 @@ test('a client whose replies are dropped writes within 3 s of the heal', async (
 });
 
 test.each([
-  ['an outage from which TCP recovers in time', (sim: Simulation, id: number) => sim.isolate(id), 2900, 2],
-  ['a server that pauses', (sim: Simulation) => sim.pause(1, 15_000), 15_000, 1],
+  ['an outage from which TCP recovers in time', (sim: Simulator, id: number) => sim.isolate(id), 2900, 2],
+  ['a server that pauses', (sim: Simulator) => sim.pause(1, 15_000), 15_000, 1],
 ])('no call is lost to %s', async (_what, fault, ms, probes) => {
   using sim = await start(1);
   const writer = startWriter(sim, { timeout: 40_000 });
@@ -136,7 +138,7 @@ test.each([3100, 30_000, 300_000])(
 );
 
 describe('the client port closes a connection', () => {
-  async function dial(sim: Simulation): Promise<Side> {
+  async function dial(sim: Simulator): Promise<Side> {
     const machine = new Machine(sim.kernel, 99);
     machine.boot();
     const side = new Side(sim.kernel);

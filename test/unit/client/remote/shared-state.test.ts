@@ -13,6 +13,7 @@ import {
   type WatchEvent,
   ZnodeData,
 } from '../../../../src/index.ts';
+import * as wire from '../../../../src/io/wire/index.ts';
 import * as recipes from '../../../../src/recipes/index.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { contents, failureOf } from '../../../system/ensemble/client.ts';
@@ -62,7 +63,7 @@ const procedures: Record<string, Procedure> = {
       [...tree.walk('/')],
       PATHS.map((path) => [tree.getAcl(path), tree.exists(path), tree.getChildren(path)]),
     ]);
-    return [{ type: 'create', path: '/meddled', mode: 'ephemeral' }];
+    tree.create('/meddled', null, { mode: 'ephemeral' });
   },
 };
 
@@ -256,7 +257,9 @@ test('a client continues its session after the program has wiped the password', 
 });
 
 test('the exported constants cannot be changed', () => {
-  const constants = Object.entries({ ...library, ...recipes }).filter(([, value]) => typeof value === 'object');
+  const constants = Object.entries({ ...library, ...recipes, ...wire }).filter(
+    ([, value]) => typeof value === 'object',
+  );
   const isFrozen = (value: unknown): boolean =>
     Object.isFrozen(value) && (!Array.isArray(value) || value.every(Object.isFrozen));
   expect(constants.map(([name]) => name)).toEqual(expect.arrayContaining(['OPEN_ACL', 'ZXID_NONE', 'Op', 'text']));

@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest';
 import { type Session, ZabError } from '../../../../src/index.ts';
-import { createSimulation, type SimClient, type Simulation } from '../../../../src/testing/index.ts';
+import type { SimClient } from '../../../../src/testing/client.ts';
+import { createSimulation } from '../../../../src/testing/index.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { some } from '../../../support/thorough.ts';
 
 const TICK = 500;
 const TIMEOUT = 6000;
 
-function start(seed: number): Simulation {
+function start(seed: number): Simulator {
   return createSimulation({ seed, ensemble: { tickTime: TICK, clientPort: 2181, readOnlyMode: true } });
 }
 
@@ -20,7 +22,7 @@ class Counter {
 
   constructor(
     readonly session: Session,
-    readonly simulation: Simulation,
+    readonly simulation: Simulator,
   ) {}
 
   async run(): Promise<void> {
@@ -51,7 +53,7 @@ class Mirror {
 
   constructor(
     readonly session: Session,
-    readonly simulation: Simulation,
+    readonly simulation: Simulator,
   ) {}
 
   /** With a one-shot watch, set again by each read. */
@@ -80,7 +82,7 @@ class Mirror {
 
 async function withClient(
   seed: number,
-  work: (simulation: Simulation, client: SimClient, session: Session) => Promise<void>,
+  work: (simulation: Simulator, client: SimClient, session: Session) => Promise<void>,
 ): Promise<string> {
   using simulation = start(seed);
   await simulation.start();

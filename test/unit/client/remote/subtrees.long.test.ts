@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Session, ZabError } from '../../../../src/index.ts';
-import { runSeed, type Simulation } from '../../../../src/testing/index.ts';
+import { runSeed } from '../../../../src/testing/explore/run.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 
 /*
  * Clients create and delete the same small subtrees under faults. As each goes in one transaction,
@@ -8,7 +9,7 @@ import { runSeed, type Simulation } from '../../../../src/testing/index.ts';
  */
 
 const NAMES = ['x', 'y'];
-const isWhole = (sim: Simulation): boolean =>
+const isWhole = (sim: Simulator): boolean =>
   sim.servers.every((id) => {
     if (!sim.isUp(id) || !sim.node(id).serving) return true;
     const { tree } = sim.node(id);
@@ -19,7 +20,7 @@ const LOST = ['CONNECTION_LOSS', 'SESSION_EXPIRED'];
 
 /** Creates and deletes until the time is over; counts the outcomes. */
 async function work(
-  sim: Simulation,
+  sim: Simulator,
   open: () => Promise<Session>,
   until: number,
   counts: Map<string, number>,

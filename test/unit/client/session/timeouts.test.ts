@@ -1,16 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { Op } from '../../../../src/base/model/codes.ts';
 import { signalOf } from '../../../../src/client/session/deadline.ts';
-import {
-  type CallOptions,
-  type EnsembleNode,
-  OPEN_ACL,
-  Op,
-  type Session,
-  type ZabError,
-} from '../../../../src/index.ts';
+import { type CallOptions, type EnsembleNode, OPEN_ACL, type Session, type ZabError } from '../../../../src/index.ts';
 import { listenToAbort, unlistenToAbort } from '../../../../src/io/async/abort.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
-import { createSimulation, type Simulation } from '../../../../src/testing/index.ts';
+import { createSimulation } from '../../../../src/testing/index.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 
 type CallName = Exclude<
   { [Name in keyof Session]: Session[Name] extends (...args: never) => Promise<unknown> ? Name : never }[keyof Session],
@@ -46,7 +41,7 @@ const CALLS: Record<CallName, (session: Session, options: CallOptions) => Promis
   detach: (session, options) => session.detach(options),
 };
 
-async function ensemble(): Promise<{ sim: Simulation; node: EnsembleNode }> {
+async function ensemble(): Promise<{ sim: Simulator; node: EnsembleNode }> {
   const sim = createSimulation({ seed: 3, ensemble: { reconfigEnabled: true } });
   onTestFinished(() => sim.close());
   await sim.start();
@@ -57,14 +52,14 @@ async function ensemble(): Promise<{ sim: Simulation; node: EnsembleNode }> {
 }
 
 /** The code and outcome of a call's error, and the simulated ms until it. */
-async function failure(sim: Simulation, call: () => Promise<unknown>): Promise<string> {
+async function failure(sim: Simulator, call: () => Promise<unknown>): Promise<string> {
   const start = sim.now;
   const describe = ({ code, outcome }: ZabError): string =>
     `${code} ${outcome} ${Math.round((sim.now - start) / 10) * 10}`;
   return sim.run(call().then(() => 'resolved', describe));
 }
 
-async function cutOff(sim: Simulation, node: EnsembleNode): Promise<void> {
+async function cutOff(sim: Simulator, node: EnsembleNode): Promise<void> {
   sim.isolate(node.id);
   await sim.until(() => !node.serving);
 }

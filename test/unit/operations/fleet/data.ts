@@ -3,9 +3,9 @@ import type { BackupStore } from '../../../../src/index.ts';
 import { checksumOf } from '../../../../src/io/storage/checksums.ts';
 import { backupName } from '../../../../src/operations/archive/store/backup-names.ts';
 import { epochAfterBackup } from '../../../../src/server/replica/restored-state.ts';
-import { FLEETS } from '../../../../src/testing/fleet/fleet.ts';
 import type { Launch } from '../../../../src/testing/fleet/instance.ts';
-import { type Simulation, Violation } from '../../../../src/testing/simulation.ts';
+import { Violation } from '../../../../src/testing/probes/probe.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { LogEntry } from '../../../../src/zab/entry.ts';
 import { epochFiles, Past, type PastFile, prepareDisk } from '../../../simulation/scenarios/past.ts';
 
@@ -46,7 +46,7 @@ export class MemoryStore implements BackupStore {
 }
 
 /** NeverEmpty: no server shows a tree without the data. */
-function demandData(sim: Simulation): void {
+function demandData(sim: Simulator): void {
   sim.addProbe({
     shown: (server, tree) => {
       if (!tree.has('/kept'))
@@ -65,14 +65,14 @@ export function singleServerFiles(past: Past, epoch: number, path: string): Past
 }
 
 /** Gives an instance that has never run the directory of a single server. */
-export function withSingleServer(sim: Simulation, id: number): void {
+export function withSingleServer(sim: Simulator, id: number): void {
   const past = new Past();
   prepareDisk(sim, id, singleServerFiles(past, 3, '/kept'), past);
   demandData(sim);
 }
 
 /** Puts the backup of a lost fleet into a store, and tells the checks of the history that its restore has. */
-export function addBackup(sim: Simulation, store: MemoryStore, fleet = 'shop'): string {
+export function addBackup(sim: Simulator, store: MemoryStore, fleet = 'shop'): string {
   const past = new Past().create(3, 1, '/kept');
   const [{ zxid }] = past.entries;
   const name = backupName(fleet, FORMER, zxid, 0);
@@ -84,8 +84,8 @@ export function addBackup(sim: Simulation, store: MemoryStore, fleet = 'shop'): 
 }
 
 /** Sets the option `backups` for all later starts. */
-export function useBackups(sim: Simulation, backups: Launch['backups']): void {
-  const fleet = FLEETS.get(sim)!;
+export function useBackups(sim: Simulator, backups: Launch['backups']): void {
+  const fleet = sim.fleet!;
   const { launch } = fleet.surroundings;
   fleet.surroundings.launch = (instance) => ({ ...(launch?.(instance) ?? { settings: fleet.settings }), backups });
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { type RunOptions, runSeed } from 'zab-ensemble/testing';
+import type { RunOptions } from 'zab-ensemble/testing';
 import { voterIds } from '../../../../src/operations/fleet/policy.ts';
+import { runSeed } from '../../../../src/testing/explore/run.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { THREAD_FIRST } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';

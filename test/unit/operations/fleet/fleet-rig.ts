@@ -1,5 +1,5 @@
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
-import { createSimulation } from '../../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../../src/testing/simulator.ts';
 import { Environment } from '../../../simulation/sim/fleet/environment.ts';
 
 export interface RigOptions {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { report, runSeed } from 'zab-ensemble/testing';
+import { report } from '../../../../src/testing/explore/explore.ts';
+import { runSeed } from '../../../../src/testing/explore/run.ts';
 import { runOf } from '../../../simulation/sim/plans.ts';
 
 test.each(['fleet', 'fleet-liveness'] as const)('a seed of the plan %s replays with the same digest', async (plan) => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runSeed } from 'zab-ensemble/testing';
+import { runSeed } from '../../../../src/testing/explore/run.ts';
 import { largeFleet } from '../../../simulation/sim/fleet/large.ts';
 
 test('the connections and bytes of a fleet grow linearly with its size', async () => {

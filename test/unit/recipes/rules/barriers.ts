@@ -1,19 +1,16 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { Barrier, CountdownLatch, DoubleBarrier } from 'zab-ensemble/recipes';
-import type { Simulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { contest, type Rule } from '../contest.ts';
 
 type Zxid = Session['id'];
-type Tree = ReturnType<Simulation['treeOf']>;
+type Tree = ReturnType<Simulator['treeOf']>;
 
 /**
  * What a part of the tree was like after each transaction, as the committed history tells. The list
  * grows. When all servers have crashed, their last transactions show together.
  */
-function statesOf<T extends object>(
-  sim: Simulation,
-  read: (tree: Tree) => T,
-): readonly (T & { readonly zxid: Zxid })[] {
+function statesOf<T extends object>(sim: Simulator, read: (tree: Tree) => T): readonly (T & { readonly zxid: Zxid })[] {
   const states: (T & { readonly zxid: Zxid })[] = [];
   const look = (tree: Tree): void => {
     const { lastZxid } = tree;

@@ -1,6 +1,5 @@
 import type { Clock } from 'zab-ensemble';
-import type { Simulation } from 'zab-ensemble/testing';
-import { REPLICAS } from '../../../../src/testing/server.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { backupOf } from '../../../simulation/sim/backup.ts';
 import { ACTIVITIES, type Activity, aborted, EXCLUSIVE, expected, type Part } from '../activities.ts';
 import { type Client, contest, KINDS, type Opening, type Rule } from '../contest.ts';
@@ -48,7 +47,7 @@ export const clearSignals: Rule = (options) =>
   );
 
 /** An operator restores the present state, which ends all sessions, often while a holder is cut off. */
-function restoreNowAndThen(sim: Simulation, until: number): void {
+function restoreNowAndThen(sim: Simulator, until: number): void {
   const { chance, leader } = sim;
   if (sim.now >= until) return;
   sim.clock.setTimer(chance.between(500, 4000), () => restoreNowAndThen(sim, until));
@@ -58,7 +57,7 @@ function restoreNowAndThen(sim: Simulation, until: number): void {
     sim.isolate(victim);
     sim.clock.setTimer(chance.between(100, 2000), () => sim.network.heal(victim));
   }
-  const replica = REPLICAS.get(sim.machine(leader))!;
+  const replica = sim.replicaOf(leader)!;
   replica.restore(backupOf(replica.tree), () => {});
 }
 
@@ -90,7 +89,7 @@ export const restoredHolds: Rule = (options) =>
   );
 
 /** The next leader then starts a holder's session with the stored timeout, and never hears from it. */
-function cutOffAndDepose(sim: Simulation): void {
+function cutOffAndDepose(sim: Simulator): void {
   const { leader } = sim;
   if (leader === undefined) return;
   sim.isolate(sim.chance.pick([...sim.servers, ...sim.clients.map(({ id }) => id)].filter((id) => id !== leader)));

@@ -10,7 +10,8 @@ import {
   SharedMap,
   SharedValue,
 } from 'zab-ensemble/recipes';
-import { explore, type Program, type Simulation } from 'zab-ensemble/testing';
+import { explore, type Program } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { aborted } from '../activities.ts';
 import type { Rule } from '../contest.ts';
 
@@ -84,7 +85,7 @@ async function application(program: Program, life: Life, broke: (text: string) =
     );
 }
 
-async function deploy(sim: Simulation, turn: () => void): Promise<void> {
+async function deploy(sim: Simulator, turn: () => void): Promise<void> {
   const { chance } = sim;
   const lives = new Map<number, Life & { lastWrites?: () => Promise<unknown> }>();
   const broken: string[] = [];

@@ -1,6 +1,6 @@
 import { ZabError } from 'zab-ensemble';
 import { Group, type KeptSession, Registration, type RegistrationState, ServiceDiscovery } from 'zab-ensemble/recipes';
-import type { Simulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { contest, type Rule } from '../contest.ts';
 
 /** What this process has in a folder: a member of a group, or an instance of a service. */
@@ -25,13 +25,13 @@ const RESTLESS = 4000;
 
 /** What a folder has by the newest state that any server has reached, as the committed history tells. */
 class Committed {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #folder: string;
   readonly #textOf: (data: string) => string;
   /** Everything that was ever there. */
   readonly #ever = new Set<string>();
 
-  constructor(sim: Simulation, folder: string, textOf: (data: string) => string) {
+  constructor(sim: Simulator, folder: string, textOf: (data: string) => string) {
     this.#sim = sim;
     this.#folder = folder;
     this.#textOf = textOf;
@@ -42,7 +42,7 @@ class Committed {
     });
   }
 
-  #read(tree: ReturnType<Simulation['treeOf']>): Map<string, string> {
+  #read(tree: ReturnType<Simulator['treeOf']>): Map<string, string> {
     const names = tree.getChildren(this.#folder) ?? [];
     return new Map(names.map((name) => [name, this.#textOf(tree.getData(`${this.#folder}/${name}`)!.text())]));
   }
@@ -75,7 +75,7 @@ class Run {
   readonly #wishes = new Map<string, Wish>();
   #count = 0;
 
-  constructor(sim: Simulation, folder: string, textOf: (data: string) => string) {
+  constructor(sim: Simulator, folder: string, textOf: (data: string) => string) {
     this.end = sim.now + RESTLESS;
     this.committed = new Committed(sim, folder, textOf);
   }
@@ -123,7 +123,7 @@ const membership =
   (
     folder: string,
     textOf: (data: string) => string,
-    begin: (source: KeptSession, clock: Simulation['clock']) => Recipe,
+    begin: (source: KeptSession, clock: Simulator['clock']) => Recipe,
   ): Rule =>
   (options) =>
     contest((sim, _eventually, operate) => {

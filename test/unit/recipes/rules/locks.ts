@@ -9,7 +9,8 @@ import {
   ReadWriteLock,
   Semaphore,
 } from 'zab-ensemble/recipes';
-import type { Chance, ExploreOptions, Simulation } from 'zab-ensemble/testing';
+import type { Chance, ExploreOptions } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import {
   type Client,
   type Contender,
@@ -54,7 +55,7 @@ class Attempts {
   readonly #operator: Operator;
 
   /** `operator` deletes znodes during the faults. At most `limit` clients may hold a resource. */
-  constructor(sim: Simulation, folders: readonly Departed[], eventually: Eventually, operator: Operator, limit = 1) {
+  constructor(sim: Simulator, folders: readonly Departed[], eventually: Eventually, operator: Operator, limit = 1) {
     this.#signals = new ClearSignals(sim, limit);
     this.#operator = operator;
     eventually('NothingLeft', () => folders.every(({ labels }) => labels.every((label) => this.#underWay.has(label))));
@@ -121,7 +122,7 @@ class DeletedWaiters {
   readonly #tokens = new Set<string>();
 
   /** `over` has the labels of those who have released, although their znodes may still exist. */
-  constructor(sim: Simulation, folder: string, over: ReadonlySet<string>) {
+  constructor(sim: Simulator, folder: string, over: ReadonlySet<string>) {
     let last: Token | undefined;
     let line: { readonly name: string; readonly czxid: Token; readonly owner: Token; readonly label: string }[] = [];
     sim.addProbe({
@@ -173,7 +174,7 @@ const ANY_LOCK = /lock-|__lock__/;
 
 /** Each client has `tasks` tasks, which wait up to `pause` ms before an attempt. */
 function lockContender(
-  sim: Simulation,
+  sim: Simulator,
   eventually: Eventually,
   operator: (path: string) => Operator,
   tasks: number,

@@ -1,10 +1,11 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { json, SharedMap } from 'zab-ensemble/recipes';
-import type { ExploreOptions, Simulation } from 'zab-ensemble/testing';
+import type { ExploreOptions } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { type Client, type Contender, contest, distanceClients, KINDS, type Rule } from '../contest.ts';
 import { atOldServers, withoutEventZxids } from '../old-server.ts';
 
-type Tree = ReturnType<Simulation['treeOf']>;
+type Tree = ReturnType<Simulator['treeOf']>;
 
 /** Every write has an id of its own. */
 interface Value {
@@ -30,7 +31,7 @@ class History {
   readonly #broken: string[] = [];
   #zxid: Session['id'] | undefined;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     sim.addProbe({
       applied: (_server, _txn, tree) => this.#look(tree),
       shown: (_server, tree) => this.#look(tree),
@@ -138,7 +139,7 @@ async function use(map: SharedMap<Value>, history: History, client: Client, next
 const withOptions =
   (more: Partial<ExploreOptions>): Rule =>
   (options) => {
-    const begin = (sim: Simulation): Contender => {
+    const begin = (sim: Simulator): Contender => {
       const history = new History(sim);
       let writes = 0;
       if (sim.seed % 2 === 0) distanceClients(sim);

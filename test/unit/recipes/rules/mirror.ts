@@ -1,6 +1,7 @@
 import { compareZxid, type Session, ZabError, type ZnodeData } from 'zab-ensemble';
 import { mirrorTree, type SubtreeReader, type TreeMirror } from 'zab-ensemble/recipes';
-import type { Chance, ExploreOptions, Simulation } from 'zab-ensemble/testing';
+import type { Chance, ExploreOptions } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { type Contender, contest, distanceClients, type Rule } from '../contest.ts';
 import { atOldServers, withoutEventZxids } from '../old-server.ts';
 
@@ -31,8 +32,8 @@ class History {
   readonly #states: { readonly zxid: Zxid; readonly state: string }[] = [];
   readonly #znodes = new Set<string>();
 
-  constructor(sim: Simulation) {
-    const look = (tree: ReturnType<Simulation['treeOf']>): void => {
+  constructor(sim: Simulator) {
+    const look = (tree: ReturnType<Simulator['treeOf']>): void => {
       const last = this.#states.at(-1);
       if (last !== undefined && compareZxid(tree.lastZxid, last.zxid) <= 0) return;
       this.#states.push({ zxid: tree.lastZxid, state: stateOf(tree) });
@@ -91,7 +92,7 @@ const FAULTS: ExploreOptions['faults'] = {
 
 /** A mirror shows nothing but what has been, never goes back, and catches up. */
 export const mirror: Rule = (options) => {
-  const begin = (sim: Simulation): Contender => {
+  const begin = (sim: Simulator): Contender => {
     const history = new History(sim);
     if (sim.seed % 2 === 0) distanceClients(sim);
     return async ({ source, node, clock, sleep, chance, label, turn }) => {

@@ -1,5 +1,5 @@
-import { type MultiOperation, type Procedure, type ProcedureTree, type Transaction, ZabError } from 'zab-ensemble';
-import type { Simulation } from 'zab-ensemble/testing';
+import { type Procedure, type Transaction, ZabError } from 'zab-ensemble';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { contest, type Rule, UNLIMITED } from '../contest.ts';
 
 const ACCOUNTS = ['a', 'b', 'c', 'd'].map((name) => `/bank/${name}`);
@@ -19,7 +19,7 @@ const LOG = '/bank/log';
 /** Transfers that the log keeps. */
 const KEPT = 5;
 
-type Reads = Pick<ProcedureTree, 'getData' | 'getChildren'>;
+type Reads = Pick<Transaction, 'getData' | 'getChildren'>;
 
 const balanceIn = (tree: Reads, path: string): number => Number(tree.getData(path)?.text());
 
@@ -30,29 +30,15 @@ const numbersIn = (tree: Reads): number[] | undefined =>
     ?.map(Number)
     .sort((a, b) => a - b);
 
-const procedures: Record<string, Procedure<Transaction>> = {
+const procedures: Record<string, Procedure> = {
   /** Opens the bank, if nobody has. */
-  open: (tree) => {
-    if (tree.exists('/bank') !== undefined) return [];
-    const accounts = ACCOUNTS.map((path): MultiOperation => ({ type: 'create', path, data: String(START) }));
-    return [{ type: 'create', path: '/bank' }, { type: 'create', path: LOG }, ...accounts];
+  open: (tx) => {
+    if (tx.exists('/bank') !== undefined) return;
+    tx.create(LOG);
+    for (const path of ACCOUNTS) tx.create(path, String(START));
   },
-  transfer: (tree, { id, from, to, amount, fault }: Transfer) => {
-    const numbers = numbersIn(tree)!;
-    const number = (numbers.at(-1) ?? 0) + 1;
-    const moved = Math.min(amount, balanceIn(tree, from));
-    const operations: MultiOperation[] = [
-      { type: 'setData', path: from, data: String(balanceIn(tree, from) - moved) },
-      { type: 'setData', path: to, data: String(balanceIn(tree, to) + moved) },
-      { type: 'create', path: `${LOG}/${number}`, data: id },
-    ];
-    if (numbers.length === KEPT) operations.push({ type: 'delete', path: `${LOG}/${numbers[0]}` });
-    if (fault === 'throws') throw new Error('not today');
-    if (fault === 'refused') operations.push({ type: 'delete', path: LOG });
-    return { operations, result: number };
-  },
-  /** The same as a transaction. It reads its own writes. */
-  transferInPlace: (tx: Transaction, { id, from, to, amount, fault }: Transfer) => {
+  /** It reads its own writes. */
+  transfer: (tx, { id, from, to, amount, fault }: Transfer) => {
     const number = (numbersIn(tx)!.at(-1) ?? 0) + 1;
     const before = balanceIn(tx, from);
     tx.set(from, String(Math.max(0, before - amount)));
@@ -73,14 +59,14 @@ const procedures: Record<string, Procedure<Transaction>> = {
 
 /** The transfers that the ensemble has committed, as the trees of all servers show them. */
 class Ledger {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   readonly #ids = new Map<number, string>();
   readonly #numbers = new Map<string, number>();
   /** Those that surely were not made. */
   readonly #undone = new Set<string>();
   #problem: string | null = null;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulator) {
     this.#sim = sim;
     sim.addProbe({ applied: (_server, _txn, tree) => this.#look(tree) });
     sim.always('Transfers', () => {
@@ -91,7 +77,7 @@ class Ledger {
     sim.always('FailsAlone', () => sim.servers.every((id) => sim.errorOf(id) === null));
   }
 
-  #look(tree: ReturnType<Simulation['treeOf']>): void {
+  #look(tree: ReturnType<Simulator['treeOf']>): void {
     const numbers = numbersIn(tree);
     if (numbers === undefined) return;
     const number = numbers.at(-1) ?? 0;
@@ -143,13 +129,12 @@ export const transfers: Rule = (options) =>
         const move = async (): Promise<void> => {
           const id = `${label}/${++calls}`;
           const [from, to] = chance.shuffle([...ACCOUNTS]);
-          const name = chance.pick(['transfer', 'transferInPlace']);
-          const faults = (['throws', 'refused', 'refuses', 'hides'] as const).slice(0, name === 'transfer' ? 2 : 4);
+          const faults = ['throws', 'refused', 'refuses', 'hides'] as const;
           const fault = chance.chance(0.6) ? undefined : chance.pick(faults);
           try {
             const session = await source.ready();
             await session.call('open');
-            const { result } = await session.call(name, {
+            const { result } = await session.call('transfer', {
               id,
               from,
               to,

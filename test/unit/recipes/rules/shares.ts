@@ -1,7 +1,7 @@
 import { ZabError } from 'zab-ensemble';
 import { type Occurrence, Partitioner, Schedule, type Term } from 'zab-ensemble/recipes';
-import type { Simulation } from 'zab-ensemble/testing';
 import { shareSlots } from '../../../../src/recipes/partitioner/slot-gate.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { contest, Departed, type Eventually, KINDS, type Rule } from '../contest.ts';
 import { ScheduleHistory } from '../schedule-history.ts';
 import { ClearSignals } from '../signals.ts';
@@ -124,7 +124,7 @@ const HOUR = 3_600_000;
 /** Five processes run a schedule. `check` sees the time of each job. */
 const scheduled = (
   options: Parameters<Rule>[0],
-  begin: (sim: Simulation, eventually: Eventually) => (due: number) => void = () => () => {},
+  begin: (sim: Simulator, eventually: Eventually) => (due: number) => void = () => () => {},
 ): Promise<number> =>
   contest((sim, eventually, operate) => {
     const operator = operate(['/jobs']);

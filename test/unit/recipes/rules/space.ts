@@ -1,5 +1,6 @@
 import { Queue, SharedMap, text } from 'zab-ensemble/recipes';
-import { explore, type Simulation } from 'zab-ensemble/testing';
+import { explore } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { footprintOf } from '../../../../src/tree/footprint.ts';
 import type { Rule } from '../contest.ts';
 import { BUDGET, CEILING, fillUp } from '../full-tree.ts';
@@ -7,7 +8,7 @@ import { BUDGET, CEILING, fillUp } from '../full-tree.ts';
 const JOBS = 30;
 const JOB = 'j'.repeat(10_000);
 
-async function drain(sim: Simulation): Promise<void> {
+async function drain(sim: Simulator): Promise<void> {
   const { session } = sim.node(sim.servers[0]);
   await sim.run(new Queue(session, '/jobs', { codec: text }).putAll(Array(JOBS).fill(JOB)));
   await sim.run(fillUp(session));

@@ -1,9 +1,9 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { decimal, json, Lock, Queue, SharedMap, text } from 'zab-ensemble/recipes';
-import type { Simulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { type Client, contest, distanceClients, KINDS, type Rule } from '../contest.ts';
 
-type Tree = ReturnType<Simulation['treeOf']>;
+type Tree = ReturnType<Simulator['treeOf']>;
 
 const STOCK = 1_000_000;
 /** The rounding of times to whole ms, and the difference between the clocks. */
@@ -13,7 +13,7 @@ const numberAt = (tree: Tree, path: string, initial = 0): number => Number(tree.
 const keysAt = (tree: Tree, path: string): string[] => tree.getChildren(path)?.filter((name) => name !== '.map') ?? [];
 
 /** Judges every committed state. */
-function checkStates(sim: Simulation, broken: string[]): void {
+function checkStates(sim: Simulator, broken: string[]): void {
   let last: Session['id'] | undefined;
   const applied = (_server: number, _txn: unknown, tree: Tree): void => {
     if (last !== undefined && compareZxid(tree.lastZxid, last) <= 0) return;
@@ -105,7 +105,7 @@ interface Brief {
 }
 
 /** A key is hidden at the latest `ttl` after this map has shown it, and not before `ttl` after the call. */
-async function expire(client: Client, sim: Simulation, broken: string[]): Promise<never> {
+async function expire(client: Client, sim: Simulator, broken: string[]): Promise<never> {
   const { chance, sleep } = client;
   const map = await open(client, client.node ?? client.source, '/brief', { codec: json<Brief>() });
   const shown = new Map<string, Brief & { since: number }>();

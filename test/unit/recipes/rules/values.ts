@@ -1,6 +1,6 @@
 import { compareZxid, ZabError } from 'zab-ensemble';
 import { Counter, decimal, IdAllocator, int, json, type LiveValue, SharedValue } from 'zab-ensemble/recipes';
-import type { Simulation } from 'zab-ensemble/testing';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { type Client, type Contender, contest, type Rule } from '../contest.ts';
 
 /** Errors that a failing ensemble may give. Resolves to whether the call may still have an effect. */
@@ -15,13 +15,13 @@ const PLACES = ['server 1', 'server 2', 'server 3', 'first', 'second'];
 
 /** What clients know of their additions, compared with the number that the ensemble has committed. */
 class Tallies {
-  readonly #sim: Simulation;
+  readonly #sim: Simulator;
   #committed = 0;
   /** By client: how many were acknowledged, and how many may have been carried out. */
   readonly least = PLACES.map(() => 0);
   readonly most = PLACES.map(() => 0);
 
-  constructor(sim: Simulation, path: string) {
+  constructor(sim: Simulator, path: string) {
     this.#sim = sim;
     let checked = 0;
     sim.addProbe({

@@ -1,13 +1,14 @@
 import { expect, it } from 'vitest';
 import { HeldHandshakes, HOLD_TIME } from '../../../../src/server/client-port/held-handshakes.ts';
-import { createSimulation, type Simulation } from '../../../../src/testing/index.ts';
+import { createSimulation } from '../../../../src/testing/index.ts';
 import type { WireProbe } from '../../../../src/testing/probes/wire-tap.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { FakeClock } from '../../client/remote/fake-servers.ts';
 
 /** Notes the first frames of a client, and what became of them, with the time. */
 class Attempts implements WireProbe {
   readonly all: { readonly from: number; until: number; served: boolean }[] = [];
-  constructor(readonly simulation: Simulation) {}
+  constructor(readonly simulation: Simulator) {}
 
   asks(): void {
     this.all.push({ from: this.simulation.now, until: Number.NaN, served: false });

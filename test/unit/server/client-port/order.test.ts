@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { MultiOp } from '../../../../src/base/model/records.ts';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
-import { JuteReader } from '../../../../src/index.ts';
 import { readMultiResults, readStat } from '../../../../src/io/wire/client-replies.ts';
+import { JuteReader } from '../../../../src/io/wire/index.ts';
 import { bodyOf, type RawClient, type RawFrame } from '../../../compatibility/interop/raw.ts';
 import { ok, PortRig } from './rig.ts';
 

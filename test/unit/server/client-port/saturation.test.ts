@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { MemoryAccount } from '../../../../src/base/util/memory-account.ts';
 import { RequestLimiter } from '../../../../src/server/client-port/request-limiter.ts';
-import { createSimulation } from '../../../../src/testing/simulation.ts';
+import { createSimulation } from '../../../../src/testing/simulator.ts';
 
 test.each([
   ['one write', 1],

@@ -2,7 +2,6 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import { type ChangeSet, type ChangesOptions, READ_ACL, ZXID_NONE } from '../../../../src/index.ts';
 import { createSimulation, type SimulationOptions } from '../../../../src/testing/index.ts';
-import { REPLICAS } from '../../../../src/testing/server.ts';
 import { isComplete, listOf } from '../../../../src/tree/closed-paths.ts';
 import { resetThresholds } from '../../../simulation/sim/tiny-sizes.ts';
 
@@ -69,7 +68,7 @@ describe.each([
   test('a consumer that falls behind its buffer reads from the log, and then is live again', async () => {
     Object.assign(THRESHOLDS, { changeBufferBytes: 2000, changeBatchBytes: 500 });
     const { sim, node, open, write } = await start(options);
-    const replica = REPLICAS.get(sim.machine(node.id))!;
+    const replica = sim.replicaOf(node.id)!;
     const readBatch = replica.readBatch.bind(replica);
     let reads = 0;
     replica.readBatch = (...given) => {
@@ -161,7 +160,7 @@ test('a stream waits for transactions that its server has applied but not yet lo
   for (const data of 'xyz') await sim.run(() => session.setData('/a', data));
   await sim.advance(20);
   expect(node.tree.getData('/a')?.text()).toBe('z');
-  const read = vi.spyOn(REPLICAS.get(sim.machine(node.id))!, 'readBatch');
+  const read = vi.spyOn(sim.replicaOf(node.id)!, 'readBatch');
   expect([await open({ since }).text(), read.mock.calls.length]).toEqual(['dataChanged /a=x', 1]);
 });
 

@@ -18,7 +18,8 @@ import {
   Semaphore,
   text,
 } from '../../../../src/recipes/index.ts';
-import { createSimulation, type Simulation } from '../../../../src/testing/index.ts';
+import { createSimulation } from '../../../../src/testing/index.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { makeRig } from './fake-replica.ts';
 
 const aborted = (signal: AbortSignal): Promise<unknown> =>
@@ -36,7 +37,7 @@ const inEachMode = <T>(values: T[]): [T, string][] =>
 
 /** `node` is the leader. The nodes are those that a program in the simulated process gets. */
 async function ensemble(mode: string): Promise<{
-  sim: Simulation;
+  sim: Simulator;
   node: EnsembleNode;
   other: EnsembleNode;
   third: EnsembleNode;
@@ -52,7 +53,7 @@ async function ensemble(mode: string): Promise<{
 }
 
 /** Resolves to the simulated duration of the shutdown. */
-async function shutDown(sim: Simulation, node: EnsembleNode, timeout?: number): Promise<number> {
+async function shutDown(sim: Simulator, node: EnsembleNode, timeout?: number): Promise<number> {
   const start = sim.now;
   let end = Number.NaN;
   await sim.run(node.shutdown({ timeout }).then(() => (end = sim.now)));

@@ -36,7 +36,7 @@ async function single(options: object = {}) {
 }
 
 test('warnings come first, and then a refusal that names the largest subtrees', async () => {
-  const grow: Procedure = () => ({ operations: [{ type: 'create', path: '/b', data: 'x'.repeat(5000) }] });
+  const grow: Procedure = (tx) => void tx.create('/b', 'x'.repeat(5000));
   const { node, session, warnings } = await single({ procedures: { grow } });
   const write = (i: number) => session.set(`/app/uploads/${i}`, 'x'.repeat(2000));
   for (let i = 0; i < 75; i++) await write(i);

@@ -2,9 +2,10 @@ import type { EventEmitter } from 'eventemitter3';
 import { expect, onTestFinished, test } from 'vitest';
 import { CREATOR_ALL_ACL, type EnsembleNode, type Session, type SessionState } from '../../../../src/index.ts';
 import { Lock } from '../../../../src/recipes/index.ts';
-import { createSimulation, type Simulation } from '../../../../src/testing/index.ts';
+import { createSimulation } from '../../../../src/testing/index.ts';
+import type { Simulator } from '../../../../src/testing/simulator.ts';
 
-async function ensemble(): Promise<{ sim: Simulation; node: EnsembleNode; other: Session }> {
+async function ensemble(): Promise<{ sim: Simulator; node: EnsembleNode; other: Session }> {
   const sim = createSimulation({ seed: 7 });
   onTestFinished(() => sim.close());
   await sim.start();
@@ -15,7 +16,7 @@ async function ensemble(): Promise<{ sim: Simulation; node: EnsembleNode; other:
 }
 
 /** Cuts the node off until its session has expired. */
-async function expire(sim: Simulation, node: EnsembleNode, meanwhile: () => Promise<unknown>): Promise<void> {
+async function expire(sim: Simulator, node: EnsembleNode, meanwhile: () => Promise<unknown>): Promise<void> {
   const { id, timeout } = node.session;
   sim.isolate(node.id);
   await sim.advance(2 * timeout);

@@ -168,7 +168,7 @@ test.each<[string, Partial<Record<keyof PortableNodeOptions, unknown>>]>([
   ['environment: must be a function, not a list', { environment: [] }],
   ['readOnlyMode: must be true or false', { readOnlyMode: 1 }],
   ['procedures: must be an object of functions, not a list', { procedures: [] }],
-  ['procedures: names must have 1 to 100 letters, digits, _, - or ., not "a b"', { procedures: { 'a b': () => [] } }],
+  ['procedures: names must have 1 to 100 letters, digits, _, - or ., not "a b"', { procedures: { 'a b': () => {} } }],
   ['procedures.take: must be a function, not "take"', { procedures: { take: 'take' } }],
 ])('%s', (message, more) => {
   const error = (() => {

@@ -9,7 +9,6 @@ import { renewable, string } from '../../../../src/base/validation/rules.ts';
 import {
   configFromZooCfg,
   connect,
-  connectSession,
   createEnsembleNode,
   createNode,
   type EnsembleNode,
@@ -25,7 +24,6 @@ import {
 import { reconfigureWithRetry } from '../../../../src/server/node/reconfiguration.ts';
 import {
   CONNECT_RULES,
-  CONNECT_SESSION_RULES,
   ENSEMBLE_NODE_RULES,
   FILE_STORAGE_RULES,
   NODE_RULES,
@@ -68,8 +66,6 @@ const CALLS = {
   createNode: (more: Options) =>
     createNode({ id: 1, servers: [server], transport, storage: memoryStorage(), clock, random, ...more }),
   connect: (more: Options) => unlessAborted(connect('127.0.0.1:3', { signal, ...more })),
-  connectSession: (more: Options) =>
-    unlessAborted(connectSession('127.0.0.1:3', { sockets: nodeSockets(), clock, random, signal, ...more })),
   tcpTransport: (more: Options) => tcpTransport(more),
   nodeSockets: (more: Options) => nodeSockets(more),
   fileStorage: (more: Options) => fileStorage({ dataDir: folder, ...more }),
@@ -141,7 +137,7 @@ describe('a misspelt option', () => {
       'auth[0].credential',
       { auth: [{ scheme: 'digest', credential: 'a:b', credentials: 'c:d' }] },
     ],
-    ['connectSession', 'sasl.userName', 'sasl.username', { sasl: { ...login, userName: 'a' } }],
+    ['connect', 'sasl.userName', 'sasl.username', { sasl: { ...login, userName: 'a' } }],
     ['tcpTransport', 'quorumSASL', 'quorumSasl', { quorumSASL: login }],
     ['nodeSockets', 'listenTLS', 'listenTls', { listenTLS: tls }],
     ['fileStorage', 'sync', 'fsync', { sync: true }],
@@ -233,7 +229,6 @@ const NAMES: [Call, readonly string[]][] = [
   ['fleet', without(ENSEMBLE_NODE_RULES)],
   ['createNode', without(NODE_RULES)],
   ['connect', without(CONNECT_RULES, ...Object.keys(SESSION_RULES))],
-  ['connectSession', without(CONNECT_SESSION_RULES, ...Object.keys(SESSION_RULES))],
   ['tcpTransport', without(TCP_TRANSPORT_RULES)],
   ['nodeSockets', without(NODE_SOCKETS_RULES)],
   ['fileStorage', without(FILE_STORAGE_RULES)],
@@ -342,7 +337,6 @@ describe('a value of a wrong type', () => {
     ['join', 'option self: must be an object, not undefined', { self: undefined }],
     ['join', 'option standalone: must be false with join', { standalone: true }],
     ['connect', 'option tls: must be an object, not an instance of Promise', { tls: async () => tls }],
-    ['connectSession', 'option sockets: must be an object with connect, lookup, not undefined', { sockets: undefined }],
     ['fileStorage', 'option fsync: must be true or false, not null', { fsync: null }],
     ['fileStorage', 'option dataDir: must be a string, not undefined', { dataDir: undefined }],
   ])('%s: %s', async (name, message, options) => {
@@ -391,7 +385,6 @@ describe('undefined', () => {
     join: ['join', 'self', 'dataDir', 'signal'],
     fleet: ['discover', 'dataDir', 'signal'],
     createNode: ['id', 'servers', 'transport', 'storage', 'clock', 'random'],
-    connectSession: ['sockets', 'clock', 'random'],
     fileStorage: ['dataDir'],
   };
   const absent = (names: readonly string[]): Options => Object.fromEntries(names.map((name) => [name, undefined]));

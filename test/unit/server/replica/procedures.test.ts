@@ -6,7 +6,6 @@ import {
   type Procedure,
   READ_ACL,
   systemClock,
-  type Transaction,
   type ZabError,
   ZXID_NONE,
 } from '../../../../src/index.ts';
@@ -79,36 +78,24 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
   [
     'returns null',
     returner(null),
-    'it returned null instead of { result }, a list of operations or { operations, result }',
+    'it returned null instead of { result } or nothing. It can write only through its first argument',
   ],
   [
     'returns a string',
     returner('done'),
-    'it returned "done" instead of { result }, a list of operations or { operations, result }',
+    'it returned "done" instead of { result } or nothing. It can write only through its first argument',
   ],
-  ['returns values that are not operations', returner([5]), /an operation must be an object, not 5$/],
-  [
-    'returns an unknown operation',
-    returner([{ type: 'setAcl', path: '/a' }]),
-    /unknown operation "setAcl" in a multi$/,
-  ],
-  ['returns an invalid path', returner([{ type: 'delete', path: 'a' }]), /invalid path: it does not begin with \/$/],
+  ['returns operations', returner([{ type: 'delete', path: '/a' }]), /can write only through its first argument$/],
+  ['returns more than a result', returner({ operations: [], result: 1 }), /can write only through its first argument$/],
+  ['writes an invalid path', (tx) => void tx.delete('a'), /invalid path: it does not begin with \/$/],
   [
     'returns a result that JSON cannot represent',
-    returner({ operations: [], result: () => 1 }),
+    returner({ result: () => 1 }),
     /cannot be serialised as JSON: it is a function$/,
   ],
-  ['returns a result that JSON.stringify rejects', returner({ operations: [], result: 1n }), /BigInt/],
-  [
-    'returns too much',
-    returner([{ type: 'setData', path: '/a', data: 'x'.repeat(1_048_576) }]),
-    /exceeds the limit of 1048575/,
-  ],
-  [
-    'returns too large a result',
-    returner({ operations: [], result: 'x'.repeat(1_048_576) }),
-    /exceeds the limit of 1048575/,
-  ],
+  ['returns a result that JSON.stringify rejects', returner({ result: 1n }), /BigInt/],
+  ['writes too much', (tx) => void tx.set('/a', 'x'.repeat(1_048_576)), /exceed the limit of 1048575/],
+  ['returns too large a result', returner({ result: 'x'.repeat(1_048_576) }), /exceeds the limit of 1048575/],
   [
     'recurses forever',
     function again(tree, args, caller): never {
@@ -131,7 +118,6 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
           tree.exists('/a');
         } catch {}
       }
-      return [];
     },
     'it read more than 100000 znodes',
   ],
@@ -139,7 +125,6 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
     'takes too long',
     () => {
       now += 201;
-      return [];
     },
     'it took longer than 200 ms',
   ],
@@ -148,7 +133,6 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
     (tree) => {
       now += 201;
       tree.exists('/a');
-      return [];
     },
     'it exceeded its time limit',
   ],
@@ -162,7 +146,6 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
 it('warns about a procedure that blocks the leader', () => {
   failureOf(() => {
     now += 250;
-    return [];
   });
   expect(log).toContain('warn procedure test blocked the leader for 250 ms');
 });
@@ -171,7 +154,7 @@ it('exposes the tree only to the running procedure', () => {
   let kept: Parameters<Procedure>[0] | undefined;
   const { call } = leaderWith((tree) => {
     kept = tree;
-    return [{ type: 'setData', path: '/a', data: tree.getData('/a')!.text() }];
+    tree.set('/a', tree.getData('/a')!.text());
   });
   expect(call()).toMatchObject({ results: [{ type: 'setData' }] });
   expect([kept?.exists('/a'), kept?.getChildren('/'), [...kept!.walk('/')]]).toEqual([undefined, undefined, []]);
@@ -184,7 +167,6 @@ it('warns of a late use if there is no logger', () => {
   let late!: () => unknown;
   leaderWith((tree) => {
     late = () => tree.exists('/a');
-    return [];
   }, false).call();
   late();
   expect(warn.mock.calls).toEqual([[expect.stringContaining('procedure test can use its transaction'), 'ZabWarning']]);
@@ -212,7 +194,7 @@ it('reports each line that throws once a minute, with a stack that the caller do
   expect(warn).toHaveBeenCalledTimes(3);
 });
 
-it.each<[string, Procedure<Transaction>]>([
+it.each<[string, Procedure]>([
   ['succeeds', (tx) => void tx.set('/a', 'b')],
   ['refuses', (tx) => tx.refuse('FULL')],
   ['has a write rejected', (tx) => void tx.create('/a')],
@@ -236,7 +218,6 @@ it('refuses requests from within a procedure, and the procedure with them', () =
   const asked: boolean[] = [];
   const { procedures, call } = leaderWith(() => {
     asked.push(procedures.refuses());
-    return [];
   });
   expect(procedures.refuses()).toBe(false);
   expect((call() as ZabError).message).toBe(
@@ -247,20 +228,20 @@ it('refuses requests from within a procedure, and the procedure with them', () =
 });
 
 it('protects the caller’s details from changes by a procedure', () => {
-  const { rig, call } = leaderWith((_tree, _args, { identities }) => {
+  const { rig, call } = leaderWith((tx, _args, { identities }) => {
     (identities as unknown[]).push({ scheme: 'super', id: '' });
-    return [{ type: 'setData', path: '/closed', data: '' }];
+    tx.set('/closed', '');
   });
   rig.run(create('/closed', { acl: [{ perms: 31, scheme: 'digest', id: 'nobody:x' }] }));
   expect(call()).toMatchObject({ code: 'NO_AUTH' });
 });
 
 it('is not called if the leader or the server does not support procedures', () => {
-  const { rig } = leaderWith(() => []);
+  const { rig } = leaderWith(() => {});
   const results = [
-    // An older leader, or one of Apache's.
+    // A leader of Apache's.
     new Rig().run(procedureRequest('test', 1, undefined, true)).results!,
-    // An older server, or one of Apache's, that forwards what its client has sent.
+    // A server of Apache's, which forwards what its client has sent.
     rig.run(procedureRequest('test', 1, undefined, false)).results!,
   ];
   for (const result of results) {

@@ -3,7 +3,7 @@ import type { AuthProvider, Procedure } from '../../../../src/index.ts';
 /* The module that the threads of test/unit/server/thread/threads.test.ts load. */
 
 export const procedures: Record<string, Procedure> = {
-  double: (_tree, args) => ({ operations: [], result: 2 * (args as number) }),
+  double: (_tree, args) => ({ result: 2 * (args as number) }),
   exit: () => process.exit(7),
 };
 

@@ -2,7 +2,6 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { makeZxid } from '../../../../src/index.ts';
 import { PacketOutput } from '../../../../src/server/thread/packet-output.ts';
 import { createSimulation } from '../../../../src/testing/index.ts';
-import { REPLICAS } from '../../../../src/testing/server.ts';
 
 const WRITES = 200;
 
@@ -14,7 +13,7 @@ async function start() {
   const session = await sim.openSession(1);
   await sim.run(() => session.create('/a'));
   const node = sim.node(2);
-  const replica = REPLICAS.get(sim.machine(2))!;
+  const replica = sim.replicaOf(2)!;
   const write = async (): Promise<number> => {
     let [since, longest] = [sim.now, 0];
     let shown = node.tree.lastZxid;

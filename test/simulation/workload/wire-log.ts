@@ -1,9 +1,9 @@
 import type Long from 'long';
-import { Op } from '../../base/model/codes.ts';
-import { zxidHex } from '../../base/model/zxid.ts';
-import type { ConnectRequest, ConnectResponse } from '../../io/wire/client-connect.ts';
-import type { ReplyHeader } from '../../io/wire/client-replies.ts';
-import type { WireProbe } from '../probes/wire-tap.ts';
+import { Op } from '../../../src/base/model/codes.ts';
+import { zxidHex } from '../../../src/base/model/zxid.ts';
+import type { ConnectRequest, ConnectResponse } from '../../../src/io/wire/client-connect.ts';
+import type { ReplyHeader } from '../../../src/io/wire/client-replies.ts';
+import type { WireProbe } from '../../../src/testing/probes/wire-tap.ts';
 import { type Call, type CallKind, describeCall } from './call-history.ts';
 import type { CommittedHistory } from './committed.ts';
 import type { ReportViolation } from './reference.ts';

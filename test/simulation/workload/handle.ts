@@ -1,12 +1,12 @@
 import type Long from 'long';
-import type { EnsembleNode } from '../../api/node.ts';
-import type { CallOptions, MultiOperation } from '../../api/operations.ts';
-import type { Session, SessionState } from '../../api/session.ts';
-import type { WatchEvent, Watcher, WatchOptions } from '../../api/watches.ts';
-import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
-import type { Acl, Id, Stat } from '../../base/model/records.ts';
-import { zxidHex } from '../../base/model/zxid.ts';
-import { Violation } from '../probes/probe.ts';
+import type { EnsembleNode } from '../../../src/api/node.ts';
+import type { CallOptions, MultiOperation } from '../../../src/api/operations.ts';
+import type { Session, SessionState } from '../../../src/api/session.ts';
+import type { WatchEvent, Watcher, WatchOptions } from '../../../src/api/watches.ts';
+import { type ErrorCode, ZabError } from '../../../src/base/model/errors.ts';
+import type { Acl, Id, Stat } from '../../../src/base/model/records.ts';
+import { zxidHex } from '../../../src/base/model/zxid.ts';
+import { Violation } from '../../../src/testing/probes/probe.ts';
 import {
   type Call,
   type CallHistory,

@@ -1,6 +1,6 @@
-import type { WatchEvent } from '../../api/watches.ts';
-import { Perms } from '../../base/model/codes.ts';
-import { compareZxid } from '../../base/model/zxid.ts';
+import type { WatchEvent } from '../../../src/api/watches.ts';
+import { Perms } from '../../../src/base/model/codes.ts';
+import { compareZxid } from '../../../src/base/model/zxid.ts';
 import type { Call } from './call-history.ts';
 import type { CommittedHistory, CommittedTxn } from './committed.ts';
 import type { Handle } from './handle.ts';

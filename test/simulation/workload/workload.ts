@@ -1,10 +1,10 @@
 import type Long from 'long';
-import type { Session, SessionOptions } from '../../api/session.ts';
-import type { ClientOptions, ClientProgram } from '../client.ts';
-import { type Probe, Violation } from '../probes/probe.ts';
-import type { Program } from '../program.ts';
-import { ENSEMBLE_NAME } from '../simulation-options.ts';
-import type { Chance } from '../time/chance.ts';
+import type { Session, SessionOptions } from '../../../src/api/session.ts';
+import type { ClientOptions, ClientProgram } from '../../../src/testing/api/client.ts';
+import { type Probe, Violation } from '../../../src/testing/probes/probe.ts';
+import type { Program } from '../../../src/testing/program.ts';
+import { ENSEMBLE_NAME } from '../../../src/testing/simulation-options.ts';
+import type { Chance } from '../../../src/testing/time/chance.ts';
 import { type ActionContext, Actions, isRegister, type Surroundings } from './actions.ts';
 import { AnswerChecks } from './answers.ts';
 import { type CallCounts, CallHistory, describeCall } from './call-history.ts';

@@ -1,4 +1,4 @@
-import type { Chance } from '../time/chance.ts';
+import type { Chance } from '../../../src/testing/time/chance.ts';
 
 /** How often clients make each kind of call, as weights. */
 export interface Mix {

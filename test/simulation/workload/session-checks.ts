@@ -1,6 +1,6 @@
-import type { SessionState } from '../../api/session.ts';
-import { Op } from '../../base/model/codes.ts';
-import { zxidHex } from '../../base/model/zxid.ts';
+import type { SessionState } from '../../../src/api/session.ts';
+import { Op } from '../../../src/base/model/codes.ts';
+import { zxidHex } from '../../../src/base/model/zxid.ts';
 import { type Call, describeCall } from './call-history.ts';
 import type { CommittedHistory, CommittedTxn } from './committed.ts';
 import type { Handle } from './handle.ts';

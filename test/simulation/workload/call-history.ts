@@ -1,9 +1,9 @@
 import type Long from 'long';
-import type { CreateMode, MultiResult } from '../../api/operations.ts';
-import type { ErrorCode } from '../../base/model/errors.ts';
-import type { Id, Stat } from '../../base/model/records.ts';
-import { zxidHex } from '../../base/model/zxid.ts';
-import type { Octets } from '../../base/util/bytes.ts';
+import type { CreateMode, MultiResult } from '../../../src/api/operations.ts';
+import type { ErrorCode } from '../../../src/base/model/errors.ts';
+import type { Id, Stat } from '../../../src/base/model/records.ts';
+import { zxidHex } from '../../../src/base/model/zxid.ts';
+import type { Octets } from '../../../src/base/util/bytes.ts';
 import type { ProcessLife } from './process-life.ts';
 
 export type CallKind =

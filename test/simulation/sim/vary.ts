@@ -1,6 +1,6 @@
-import type { Procedure } from '../../api/procedures.ts';
-import type { SimulatedServer, SimulationOptions } from '../simulation.ts';
-import { Chance } from '../time/chance.ts';
+import type { Procedure } from '../../../src/api/procedures.ts';
+import type { SimulatedServer, SimulationOptions } from '../../../src/testing/simulation-options.ts';
+import { Chance } from '../../../src/testing/time/chance.ts';
 
 /**
  * Generates an ensemble and its environment from a seed: sizes, weights, limits and speeds. All choices are valid, and

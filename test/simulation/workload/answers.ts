@@ -1,7 +1,7 @@
-import { Err, Op, Perms } from '../../base/model/codes.ts';
-import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
-import type { CreateTxn, Id, Stat, TxnBody } from '../../base/model/records.ts';
-import { zxidEquals, zxidHex } from '../../base/model/zxid.ts';
+import { Err, Op, Perms } from '../../../src/base/model/codes.ts';
+import { type ErrorCode, ZabError } from '../../../src/base/model/errors.ts';
+import type { CreateTxn, Id, Stat, TxnBody } from '../../../src/base/model/records.ts';
+import { zxidEquals, zxidHex } from '../../../src/base/model/zxid.ts';
 import { type Call, describeCall, type Part, tagOf } from './call-history.ts';
 import { type CommittedHistory, type CommittedTxn, longsAsHex } from './committed.ts';
 import { type Frontier, type Handle, later, reportedZxid } from './handle.ts';

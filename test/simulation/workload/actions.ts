@@ -1,8 +1,8 @@
-import type { EnsembleNode } from '../../api/node.ts';
-import type { CreateMode } from '../../api/operations.ts';
-import type { Watcher } from '../../api/watches.ts';
-import type { Acl } from '../../base/model/records.ts';
-import type { Chance } from '../time/chance.ts';
+import type { EnsembleNode } from '../../../src/api/node.ts';
+import type { CreateMode } from '../../../src/api/operations.ts';
+import type { Watcher } from '../../../src/api/watches.ts';
+import type { Acl } from '../../../src/base/model/records.ts';
+import type { Chance } from '../../../src/testing/time/chance.ts';
 import type { Call, Part } from './call-history.ts';
 import type { CommittedHistory, NodeLife } from './committed.ts';
 import { type Handle, USER } from './handle.ts';

@@ -1,8 +1,8 @@
 import type Long from 'long';
-import type { SessionState } from '../../api/session.ts';
-import type { WatchEvent } from '../../api/watches.ts';
-import { zxidEquals, zxidHex } from '../../base/model/zxid.ts';
-import { CONFIG_PATH } from '../../tree/paths.ts';
+import type { SessionState } from '../../../src/api/session.ts';
+import type { WatchEvent } from '../../../src/api/watches.ts';
+import { zxidEquals, zxidHex } from '../../../src/base/model/zxid.ts';
+import { CONFIG_PATH } from '../../../src/tree/paths.ts';
 import type { Call } from './call-history.ts';
 import type { CommittedHistory, NodeLife, Step } from './committed.ts';
 import type { Handle } from './handle.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../seams/clock.ts';
+import type { Clock } from '../../../src/seams/clock.ts';
 
 /** One incarnation of a process with sessions. Everything that it holds ends with it. */
 export interface ProcessLife {

@@ -1,8 +1,8 @@
-import type { MultiResult } from '../../api/operations.ts';
-import type { ErrorCode } from '../../base/model/errors.ts';
-import { zxidHex } from '../../base/model/zxid.ts';
+import type { MultiResult } from '../../../src/api/operations.ts';
+import type { ErrorCode } from '../../../src/base/model/errors.ts';
+import { zxidHex } from '../../../src/base/model/zxid.ts';
+import { checkLinearizable, type Operation, type SequentialModel } from '../../../src/testing/linearizability.ts';
 import { type Call, describeCall, type Part, tagOf } from './call-history.ts';
-import { checkLinearizable, type Operation, type SequentialModel } from './linearizability.ts';
 
 /** A znode as a register; null while it does not exist. */
 type Register = {

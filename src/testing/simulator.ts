@@ -7,15 +7,20 @@ import { asError } from '../base/util/assert.ts';
 import { show } from '../base/validation/values.ts';
 import { badArgument } from '../client/session/arguments.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { Replica } from '../server/replica/replica.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
+import type { ClientOptions } from './api/client.ts';
+import type { Simulation } from './api/simulation.ts';
 import { awaitable } from './awaitable.ts';
 import { Checks } from './checks/all.ts';
 import { Holds } from './checks/holds.ts';
-import { type ClientOptions, SimClient } from './client.ts';
-import type { Remains, SimDisk } from './disk/disk.ts';
-import { FLEETS, SimFleet } from './fleet/fleet.ts';
+import { SimClient } from './client.ts';
+import type { CustomStore } from './custom-store.ts';
+import type { SimDisk } from './disk/disk.ts';
+import type { Remains } from './disk/disk-faults.ts';
+import { SimFleet } from './fleet/fleet.ts';
 import type { SimInstance } from './fleet/instance.ts';
-import { LISTENERS, observeRecipes, tell } from './journal/events.ts';
+import { observeRecipes, tell } from './journal/events.ts';
 import { SimNetwork } from './network/network.ts';
 import { DurableEnds } from './probes/durable.ts';
 import { ProbeFanOut } from './probes/fan-out.ts';
@@ -42,7 +47,7 @@ import { Machine } from './time/machine.ts';
 import { FIRST_CLIENT, formatLine, Trace, whoIs } from './time/trace.ts';
 
 /*
- * This file assembles the simulator, and gives a test its controls (docs/internals/architecture.md#the-simulator).
+ * This file assembles the simulator, and implements the controls of a test (docs/internals/architecture.md#the-simulator).
  *
  * The `Kernel` is the queue of events, and its position is the simulated time. A `Machine` is a process with its
  * clocks, and killing it drops its events. Each server has a machine, a `SimDisk` and sockets on the `SimNetwork`, and
@@ -55,45 +60,24 @@ import { FIRST_CLIENT, formatLine, Trace, whoIs } from './time/trace.ts';
  * failure under investigation would disappear.
  */
 
-export type {
-  PartitionOptions,
-  ProcessParts,
-  SharedOptions,
-  SimulatedServer,
-  SimulationOptions,
-} from './simulation-options.ts';
-
-/**
- * A deterministic simulation of a whole ensemble in this process: real nodes with the real TCP codecs and file storage,
- * on simulated sockets, files and clocks. All randomness comes from one seed, so the same calls with the same seed
- * produce the same run, event for event.
- *
- * Time advances only while code awaits a promise of this object, or of the nodes and sessions that it returns. The
- * invariants of Zab and of the tree are checked at every event. If one is violated, all awaited promises reject with a
- * {@link Violation}.
- */
-export class Simulation implements Disposable {
+/** The implementation of a simulation. The test tools and this library's own tests also use its further members. */
+export class Simulator implements Simulation {
   readonly seed: number;
   readonly kernel: Kernel;
   readonly network: SimNetwork;
-  /** The ids of the initial participants, or of all initial instances of a fleet. */
   readonly participants: readonly number[];
   /** All servers with their addresses. In a fleet only `id` and `host` apply. */
   readonly specs: readonly ServerSpec[];
   readonly #options: SimulationOptions;
-  /**
-   * The clock of the simulation itself. It shows the true time, without drift, and no crash stops
-   * it.
-   */
   readonly clock: Clock;
-  /** A seeded PRNG for the caller, with an independent stream. */
   readonly chance: Chance;
   readonly checks: Checks;
   /** The end of each server's durable history. */
   readonly durable = new DurableEnds();
   readonly #servers = new Map<number, SimServer>();
   #ids: number[] = [];
-  readonly #fleet: SimFleet | null;
+  /** Undefined with static members. */
+  readonly fleet: SimFleet | undefined;
   /** The programs that every server runs, including one that is added. */
   readonly #programs: ((program: Program) => void)[] = [];
   readonly #clients = new Map<string, SimClient>();
@@ -103,8 +87,7 @@ export class Simulation implements Disposable {
   readonly #scopes: Scopes;
   readonly #ensemble: SharedOptions;
   readonly #probes: ProbeFanOut;
-  readonly #holds: Holds;
-  /** The tick of every node, ms. */
+  readonly holds: Holds;
   readonly tickTime: number;
   #filter: SendFilter | null = null;
   #voteFilter: VoteFilter | null = null;
@@ -130,42 +113,32 @@ export class Simulation implements Disposable {
     const [min, max] = options.latency ?? [0.1, 2];
     this.network.latency = { min, max };
     this.checks = new Checks(options.fleet ? [] : specs, (violation) => this.kernel.fail(violation));
-    this.#holds = new Holds(this.kernel, options.threadLatency?.[1]);
-    this.#probes = new ProbeFanOut([this.checks, this.durable, this.#holds]);
+    this.holds = new Holds(this.kernel, options.threadLatency?.[1]);
+    this.#probes = new ProbeFanOut([this.checks, this.durable, this.holds]);
     this.tickTime = this.#ensemble.tickTime ?? 2000;
     const { network, checks } = this;
     const provision = (id = this.#nextId): SimInstance => this.#provision({ id }) as SimInstance;
-    this.#fleet = options.fleet ? new SimFleet(options, { network, checks, provision }) : null;
-    if (this.#fleet !== null) FLEETS.set(this, this.#fleet);
+    this.fleet = options.fleet ? new SimFleet(options, { network, checks, provision }) : undefined;
     this.#list([]);
     for (const spec of specs) this.#add(spec, [...specs]);
     this.#scopes = new Scopes(this.kernel, root.fork('scopes'), options.simulateGlobals ?? false);
   }
 
-  /**
-   * The ids of all servers: the initial ones with participants first, then those that were added. In a fleet, read it
-   * again after time has passed, because deployments replace instances.
-   */
   get servers(): readonly number[] {
     return this.#ids;
   }
 
-  /**
-   * Starts a new server with an empty disk, by default with the next id. It joins a fleet by itself. Beside static
-   * members it follows without a vote until a reconfiguration adds the returned spec, which requires `reconfigEnabled`.
-   */
   addServer(server: SimulatedServer = { id: this.#nextId }): ServerSpec {
     const { id, setup } = this.#provision(server);
     this.restart(id);
     return setup.spec;
   }
 
-  /** Deletes an instance of a fleet with its disk. If its process is running, that is killed first. */
   removeServer(id: number): void {
-    if (this.#fleet === null) throw new RangeError('only a fleet can lose a server for good: set the option fleet');
+    if (this.fleet === undefined) throw new RangeError('only a fleet can lose a server for good: set the option fleet');
     this.crash(this.#present(id).id);
     this.kernel.note(id, 'is deleted with its disk');
-    this.#fleet.remove(id);
+    this.fleet.remove(id);
     this.#list(this.#ids.filter((other) => other !== id));
   }
 
@@ -198,15 +171,15 @@ export class Simulation implements Disposable {
       probes: this.#probes,
       simulation: this.#options,
       shared: this.#ensemble,
-      idOfHost: this.#fleet === null ? (host) => this.network.serverAt(host) : null,
+      idOfHost: this.fleet === undefined ? (host) => this.network.serverAt(host) : null,
       filter: () => this.#filter,
       voteFilter: () => this.#voteFilter,
     };
-    const server = this.#fleet?.add(setup) ?? new StaticMember(setup, members);
+    const server = this.fleet?.add(setup) ?? new StaticMember(setup, members);
     server.programs.push(...this.#programs);
     this.#servers.set(spec.id, server);
     // A loop that replaces the instances of a fleet must not reach the new ones.
-    if (this.#fleet !== null) this.#list([...this.#ids, spec.id]);
+    if (this.fleet !== undefined) this.#list([...this.#ids, spec.id]);
     else this.#ids.push(spec.id);
     return server;
   }
@@ -217,49 +190,39 @@ export class Simulation implements Disposable {
    */
   #newMachine(id: number, chance: Chance): Machine {
     const machine = new Machine(this.kernel, id, chance.below(1_000_000));
-    if (this.#options.simulateGlobals || this.#fleet !== null) machine.jumpWall(this.now - machine.clock.now());
-    this.#holds.observe(machine);
+    if (this.#options.simulateGlobals || this.fleet !== undefined) machine.jumpWall(this.now - machine.clock.now());
+    this.holds.observe(machine);
     observeRecipes(machine);
     return machine;
   }
 
   // ---- inspection ----
 
-  /** Simulated milliseconds since the start. */
   get now(): number {
     return this.kernel.now;
   }
 
-  /** A digest of all events so far. Equal runs have equal digests. */
   get digest(): string {
     return this.kernel.trace.digest;
   }
 
-  /** The error that has ended the simulation; null while it is running. */
   get failure(): Error | null {
     return this.kernel.failure;
   }
 
-  /** Writes a line to the run's trace. */
   note(text: string): void {
     tell(this.kernel, 0, 'note', text);
   }
 
-  /** The last lines of the run's trace, as text. */
   story(lines = 50): string {
     const kept = this.kernel.trace.lines();
     return kept.slice(-lines).map(formatLine).join('\n');
   }
 
-  /**
-   * For a server, whether its process is up and its node has not ended. For a client, whether its
-   * process is up.
-   */
   isUp(id: number): boolean {
     return this.#clientAt(id)?.machine.up ?? this.#server(id).node !== null;
   }
 
-  /** The node of the running process. Throws if the server is down. */
   node(id: number): EnsembleNode {
     const server = this.#present(id);
     if (server.node === null)
@@ -267,22 +230,16 @@ export class Simulation implements Disposable {
     return awaitable(server.node, this.kernel, server.machine);
   }
 
-  /** The error that ended the server's last node, such as a disk error; null if there was none. */
   errorOf(id: number): Error | null {
     return this.#server(id).error;
   }
 
-  /**
-   * The id of the leader; undefined if there is none. If a deposed leader does not know that yet,
-   * the one with the later epoch counts.
-   */
   get leader(): number | undefined {
     const leading = [...this.#servers.values()].filter(({ node }) => node?.role === 'leading' && node.serving);
     leading.sort((a, b) => b.node!.epoch - a.node!.epoch);
     return leading[0]?.id;
   }
 
-  /** The role, state and last zxid of every server, as text. */
   states(): string {
     const stateOf = ({ id, state, node, error, tree }: SimServer): string => {
       if (node === null || tree === null)
@@ -292,6 +249,16 @@ export class Simulation implements Disposable {
     return this.#ids.map((id) => stateOf(this.#server(id))).join('; ');
   }
 
+  /** The custom storage of a server, if the options have one. */
+  customStoreOf(id: number): CustomStore | undefined {
+    return this.#server(id).customStore;
+  }
+
+  /** The replica that a server has started last, for operations that only the admin port exposes. */
+  replicaOf(id: number): Replica | undefined {
+    return this.#server(id).replica;
+  }
+
   /** The tree that a server shows. Throws if its node is down. */
   treeOf(id: number): ZnodeTree {
     const { tree } = this.#server(id);
@@ -299,30 +266,23 @@ export class Simulation implements Disposable {
     return tree;
   }
 
-  /** Whether the server serves and follows this leader, or is this leader. */
   serves(id: number, leader: number): boolean {
     const { node } = this.#server(id);
     return node?.serving === true && node.leaderId === leader;
   }
 
-  /** The disk of a server, for reading files and for faults. */
   disk(id: number): SimDisk {
     return this.#server(id).disk;
   }
 
-  /** The machine of a server or a client, with its clocks and pauses. */
   machine(id: number): Machine {
     return (this.#clientAt(id) ?? this.#server(id)).machine;
   }
 
   // ---- waiting ----
 
-  /**
-   * Starts every server that is down and waits until all serve. Rejects if that takes longer than
-   * `within` simulated ms.
-   */
   async start(within = this.#settleTimeout): Promise<void> {
-    const voters = this.#fleet?.ensembleId === undefined ? this.#fleet?.settings.voters : 0;
+    const voters = this.fleet?.ensembleId === undefined ? this.fleet?.settings.voters : 0;
     if (this.#ids.length < (voters ?? 0))
       throw new ZabError(
         'BAD_OPTIONS',
@@ -332,10 +292,6 @@ export class Simulation implements Disposable {
     await this.settled(within);
   }
 
-  /**
-   * Resolves when all servers that are up serve with the same leader. Rejects if that takes longer
-   * than `within` simulated ms after the last pause.
-   */
   async settled(within = this.#settleTimeout): Promise<void> {
     const isSettled = (): boolean => {
       const { leader } = this;
@@ -356,16 +312,11 @@ export class Simulation implements Disposable {
     return 30 * this.tickTime + 20 * (this.#options.threadLatency?.[1] ?? 0);
   }
 
-  /** Advances simulated time. */
   advance(ms: number): Promise<void> {
     if (typeof ms !== 'number' || Number.isNaN(ms)) throw badArgument(`advance takes a number of ms, not ${show(ms)}`);
     return this.kernel.sleep(ms);
   }
 
-  /**
-   * Resolves as soon as the condition is true. It is checked after every event. Rejects if that
-   * takes longer than `within` simulated ms, or if the condition throws.
-   */
   until(condition: () => boolean, within = 60_000): Promise<void> {
     return this.kernel.until(
       () => isTrue(condition),
@@ -374,38 +325,25 @@ export class Simulation implements Disposable {
     );
   }
 
-  /**
-   * Runs the simulation until the promise, or the function's promise, settles. Use it for code that waits for something
-   * other than a call of a node or a session, such as a watch or a timer of {@link clock}. Time would not advance
-   * otherwise.
-   */
   run<T>(work: Promise<T> | (() => Promise<T>)): Promise<T> {
     const result = typeof work === 'function' ? this.#scopes.scenario(this.#own, work) : work;
     return this.kernel.keepRunning(Promise.resolve(result));
   }
 
-  /** Opens a session in the process of a server. */
   openSession(id: number, options?: SessionOptions): Promise<Session> {
     return this.node(id).openSession(options);
   }
 
-  /** Opens a session over the wire, from a new client. */
   connect(options?: ClientOptions): Promise<Session> {
     return this.client().connect(options);
   }
 
   // ---- clients ----
 
-  /** All clients, oldest first. */
   get clients(): readonly SimClient[] {
     return [...this.#clients.values()];
   }
 
-  /**
-   * A client process on its own machine. The first call with a name creates and starts it, and later calls return the
-   * same one. Each call without a name creates a new one. It connects to the servers' client ports over the simulated
-   * network, and can be partitioned, paused and killed like a server.
-   */
   client(name?: string): SimClient {
     const known = name === undefined ? undefined : this.#clients.get(name);
     if (known !== undefined) return known;
@@ -423,7 +361,7 @@ export class Simulation implements Disposable {
       get servers() {
         return servers();
       },
-      ensemble: this.#fleet === null ? undefined : ENSEMBLE_NAME,
+      ensemble: this.fleet === undefined ? undefined : ENSEMBLE_NAME,
       addresses: (servers) => this.#addresses(servers),
       serverAt: (host) => this.network.serverAt(host),
       did: (event) => this.#probes.did(machine.id, event),
@@ -450,16 +388,7 @@ export class Simulation implements Disposable {
 
   // ---- processes ----
 
-  /** Runs a program on every server, including those that are added later. */
   spawn(program: (program: Program) => unknown): void;
-  /**
-   * Runs a program in a server's process: immediately if the server is up, and again with each node that starts there.
-   * The program ends with its process. If it throws, the simulation fails, unless the error only says that its node has
-   * stopped.
-   *
-   * In a fleet it begins when `createEnsembleNode` would resolve, and an instance that a fault starts in place of this
-   * one runs it too. The node of a static member might not be serving yet; `await program.node.start()` waits for that.
-   */
   spawn(id: number, program: (program: Program) => unknown): void;
   spawn(target: number | ((program: Program) => unknown), own?: (program: Program) => unknown): void {
     const isShared = typeof target === 'function';
@@ -471,7 +400,7 @@ export class Simulation implements Disposable {
 
   async #begin(context: Program, program: (program: Program) => unknown): Promise<void> {
     const { node, server } = context;
-    LISTENERS.get(this.kernel)?.spawned();
+    this.kernel.listener?.spawned();
     let fatal: Error | null = null;
     node.once('fatal', (error) => {
       fatal = error;
@@ -490,10 +419,6 @@ export class Simulation implements Disposable {
     }
   }
 
-  /**
-   * Kills the process, like kill -9. With `power` its machine also goes down and loses unsynced data, except what
-   * `remains`, which is random by default.
-   */
   crash(id: number, options: { power?: boolean | undefined; remains?: Remains | undefined } = {}): void {
     const client = this.#clientAt(id);
     if (client !== undefined) return client.crash(options);
@@ -504,20 +429,12 @@ export class Simulation implements Disposable {
     server.crash(how, options.remains);
   }
 
-  /**
-   * Stops the node cleanly, and then its process. With `node: true` the process stays up, and
-   * {@link restart} starts a new node in it.
-   */
   async stop(id: number, options: { node?: boolean | undefined } = {}): Promise<void> {
     const server = this.#server(id);
     if (server.state !== 'down') await this.#end(server, () => server.stop());
     if (!options.node) this.crash(id);
   }
 
-  /**
-   * Does what an application does on SIGTERM: awaits `node.shutdown(options)` and exits. A paused process begins when it
-   * wakes. Rejects with {@link ProcessDied} if the process is killed first.
-   */
   async shutdown(id: number, options: { timeout?: number | undefined } = {}): Promise<void> {
     const server = this.#present(id);
     if (server.state !== 'down') {
@@ -531,10 +448,6 @@ export class Simulation implements Disposable {
     return awaitable({ end }, this.kernel, machine).end();
   }
 
-  /**
-   * Restarts a server or a client. A server keeps its disk. Has no effect if it is up. If the node failed with an
-   * error, its process is replaced too, unless `node` is true: a new node then starts in the same process.
-   */
   restart(id: number, options: { node?: boolean | undefined } = {}): void {
     const client = this.#clientAt(id);
     if (client !== undefined) return client.restart();
@@ -561,7 +474,6 @@ export class Simulation implements Disposable {
     this.restart(id);
   }
 
-  /** Blocks the event loop of the server or the client for `ms`. Incoming data waits. */
   pause(id: number, ms: number): void {
     this.kernel.note(id, `is paused for ${ms} ms`);
     this.machine(id).pause(ms);
@@ -574,14 +486,12 @@ export class Simulation implements Disposable {
 
   // ---- network ----
 
-  /** Partitions the network between two groups of servers and clients until {@link heal}. */
   partition(groupA: readonly number[], groupB: readonly number[], options: PartitionOptions = {}): void {
     const [a, b] = [groupA, groupB].map((group) => group.map((id) => (id < FIRST_CLIENT ? id : whoIs(id))).join());
     this.kernel.note(0, `partition: ${a} ${options.oneWay ? '-/->' : '|'} ${b}`);
     this.network.partition(groupA, groupB, options);
   }
 
-  /** Cuts a server or a client off from all other servers and clients. */
   isolate(id: number): void {
     if (this.#servers.has(id)) this.#present(id);
     const all = [...this.servers, ...this.clients.map((client) => client.id)];
@@ -591,16 +501,11 @@ export class Simulation implements Disposable {
     );
   }
 
-  /** Ends every partition. */
   heal(): void {
     this.kernel.note(0, 'the network is healed');
     this.network.heal();
   }
 
-  /**
-   * Sets a filter that sees every quorum message before it is sent, and may hold it back. Null
-   * removes the filter.
-   */
   filterSends(filter: SendFilter | null): void {
     this.#filter = filter;
   }
@@ -612,14 +517,8 @@ export class Simulation implements Disposable {
 
   // ---- rules ----
 
-  /**
-   * Adds an invariant that is checked after every event. If it is false or throws, the simulation fails with a
-   * {@link Violation}. Returns a function that removes it.
-   *
-   * @param rule its name, for reports
-   */
   always(rule: string, holds: () => boolean): () => void {
-    LISTENERS.get(this.kernel)?.ownsRule(rule);
+    this.kernel.listener?.ownsRule(rule);
     return this.kernel.afterEvery(() => {
       try {
         if (!isTrue(holds)) this.kernel.fail(new Violation(rule, `does not hold: ${holds.toString()}`));
@@ -634,16 +533,11 @@ export class Simulation implements Disposable {
     this.#probes.add(probe);
   }
 
-  /**
-   * Ends the simulation. Nothing more happens, and promises that are awaited never settle, as in a
-   * process that has died. The globals that it has replaced are restored.
-   */
   close(): void {
     this.kernel.close();
     this.#scopes.close();
   }
 
-  /** Calls `close()`. */
   [Symbol.dispose](): void {
     this.close();
   }
@@ -667,7 +561,7 @@ export class Simulation implements Disposable {
  * Simulation.start}.
  */
 export function createSimulation(options: SimulationOptions): Simulation {
-  return new Simulation(options);
+  return new Simulator(options);
 }
 
 /** Refuses a promise, which would always count as true. */
@@ -676,5 +570,3 @@ function isTrue(condition: () => unknown): boolean {
   if (value instanceof Promise) throw new TypeError('a condition must not be asynchronous');
   return Boolean(value);
 }
-
-export { Violation };

@@ -1,12 +1,12 @@
 import type Long from 'long';
-import type { WatchEvent } from '../../api/watches.ts';
-import { Op, Perms } from '../../base/model/codes.ts';
-import type { Acl, CreateTxn, Id, Stat, Txn, TxnBody } from '../../base/model/records.ts';
-import { ZXID_NONE, zxidEquals, zxidHex } from '../../base/model/zxid.ts';
-import type { Octets } from '../../base/util/bytes.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { THRESHOLDS } from '../../base/util/thresholds.ts';
-import { listedIn } from '../../tree/closed-paths.ts';
+import type { WatchEvent } from '../../../src/api/watches.ts';
+import { Op, Perms } from '../../../src/base/model/codes.ts';
+import type { Acl, CreateTxn, Id, Stat, Txn, TxnBody } from '../../../src/base/model/records.ts';
+import { ZXID_NONE, zxidEquals, zxidHex } from '../../../src/base/model/zxid.ts';
+import type { Octets } from '../../../src/base/util/bytes.ts';
+import { getOrAdd } from '../../../src/base/util/get-or-add.ts';
+import { THRESHOLDS } from '../../../src/base/util/thresholds.ts';
+import { listedIn } from '../../../src/tree/closed-paths.ts';
 
 /**
  * A version of a znode, valid until the next transaction that changes the znode. It never changes.

@@ -1,6 +1,6 @@
-import { Err, Op } from '../../base/model/codes.ts';
-import type { TxnBody } from '../../base/model/records.ts';
-import { zxidHex } from '../../base/model/zxid.ts';
+import { Err, Op } from '../../../src/base/model/codes.ts';
+import type { TxnBody } from '../../../src/base/model/records.ts';
+import { zxidHex } from '../../../src/base/model/zxid.ts';
 import type { Call } from './call-history.ts';
 import type { CommittedHistory, CommittedTxn } from './committed.ts';
 import type { Handle } from './handle.ts';

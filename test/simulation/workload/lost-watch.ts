@@ -1,4 +1,4 @@
-import type { WatchEvent } from '../../api/watches.ts';
+import type { WatchEvent } from '../../../src/api/watches.ts';
 import type { Call } from './call-history.ts';
 import type { Handle } from './handle.ts';
 import type { ReportViolation } from './reference.ts';

@@ -1,16 +1,16 @@
 import type Long from 'long';
-import type { Role } from '../../api/node.ts';
-import type { Txn } from '../../base/model/records.ts';
-import { compareZxid, zxidEquals, zxidHex } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { decodeTxn } from '../../io/wire/txn.ts';
-import type { Recovered } from '../../seams/storage.ts';
-import { CONFIG_PATH } from '../../tree/paths.ts';
-import type { ZnodeTree } from '../../tree/tree.ts';
-import type { LogEntry } from '../../zab/entry.ts';
-import { Packet, type QuorumMessage } from '../../zab/messages.ts';
-import type { ApplicationProbe } from '../probes/fan-out.ts';
-import { type Deed, NoopProbe } from '../probes/probe.ts';
+import type { Role } from '../../../src/api/node.ts';
+import type { Txn } from '../../../src/base/model/records.ts';
+import { compareZxid, zxidEquals, zxidHex } from '../../../src/base/model/zxid.ts';
+import { getOrAdd } from '../../../src/base/util/get-or-add.ts';
+import { decodeTxn } from '../../../src/io/wire/txn.ts';
+import type { Recovered } from '../../../src/seams/storage.ts';
+import type { ApplicationProbe } from '../../../src/testing/probes/fan-out.ts';
+import { type Deed, NoopProbe } from '../../../src/testing/probes/probe.ts';
+import { CONFIG_PATH } from '../../../src/tree/paths.ts';
+import type { ZnodeTree } from '../../../src/tree/tree.ts';
+import type { LogEntry } from '../../../src/zab/entry.ts';
+import { Packet, type QuorumMessage } from '../../../src/zab/messages.ts';
 import type { ProcessLife } from './process-life.ts';
 import { isBuiltIn, ReferenceTree, type ReportViolation, sameAcl, sameStat, type TxnEffect } from './reference.ts';
 
