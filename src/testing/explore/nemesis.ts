@@ -6,7 +6,7 @@ import type { Simulator } from '../simulator.ts';
 import { Chance } from '../time/chance.ts';
 import { FIRST_CLIENT } from '../time/trace.ts';
 import { Dispatcher } from './dispatcher.ts';
-import { DNS_OUTAGE, HUNG_DISK, isFleetKind, MEMBERS, STATIC_KINDS, type WholeFault } from './faults.ts';
+import { AFTER_REPLY, DNS_OUTAGE, HUNG_DISK, isFleetKind, MEMBERS, STATIC_KINDS, type WholeFault } from './faults.ts';
 
 /** The polling interval for servers whose node has failed, in ms. Such a server stays down at most this long. */
 const POLL_INTERVAL = 200;
@@ -151,6 +151,8 @@ export class Nemesis {
     switch (kind) {
       case 'crash':
       case 'powerLoss':
+        // The writer has sent its next request in the event in which it got the reply.
+        if (fault.how === AFTER_REPLY) this.#sim.network.unsend(servers[0]);
         return this.#crash(servers[0], fault.ms, kind === 'powerLoss');
       case 'crashAll':
         return servers

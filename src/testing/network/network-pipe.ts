@@ -210,12 +210,12 @@ export class Pipe {
 
   /**
    * The connection breaks. Of the data on the way only a random first part arrives. With `held:
-   * false`, data that a cut holds up is dropped.
+   * false`, data that a cut holds up is dropped. `bytes` fixes the length of that part.
    */
-  truncate(options: { held: boolean }): void {
+  truncate(options: { held: boolean; bytes?: number }): void {
     const segments = [...this.#segments];
     this.#segments.clear();
-    let keep = this.#chance.below(this.#inFlight(segments) + 1);
+    let keep = options.bytes ?? this.#chance.below(this.#inFlight(segments) + 1);
     for (const { kind, bytes, at } of segments) {
       if (at === Infinity && !options.held) continue;
       const isWhole = at <= this.#now || (kind !== 'data' && kind !== 'fin');

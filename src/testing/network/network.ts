@@ -269,6 +269,11 @@ export class SimNetwork implements Switchboard, SimulatedNetwork {
     }
   }
 
+  /** Takes back what a machine has sent and nobody has received. Its process must crash at once. */
+  unsend(id: number): void {
+    for (const { out } of this.#endsAt(this.#host(id))) out.truncate({ held: true, bytes: 0 });
+  }
+
   #cut(from: number, to: number): void {
     if (from !== to) this.#path(from, to).setCut(true);
   }

@@ -66,7 +66,7 @@ test('programs whose every call fails cause a warning, and a run without program
 });
 
 /** Makes three writes once, with the fault at the second. Resolves to what the writer saw and what the tree has. */
-async function writes(role: string, fault: Partial<Fault>, duration = 1000) {
+async function writes(role: string, fault: Partial<Fault>, duration = 1000, seed = 1) {
   const seen = [];
   let result: string[];
   const write = async (session) => {
@@ -77,7 +77,7 @@ async function writes(role: string, fault: Partial<Fault>, duration = 1000) {
       if (outcome === 'unknown') return;
     }
   };
-  const { failure } = await runSeed(1, {
+  const { failure } = await runSeed(seed, {
     fleet: true,
     duration,
     faults: [{ at: 0, write: 2, servers: [0], ms: 8000, ...fault }],
@@ -105,7 +105,7 @@ describe.each(['leader', 'follower', 'client'])('a fault aims at a %s that write
     ['isolate', 'afterReply', '/a /b unknown'],
     ['crash', 'afterReply', '/a /b'],
   ])('%s %s', async ([kind, how, seen]) => {
-    expect(await writes(role, { kind, how })).toEqual([seen, 'ab']);
+    for (const seed of [1, 2, 3, 4]) expect(await writes(role, { kind, how }, 1000, seed)).toEqual([seen, 'ab']);
   });
 });
 
