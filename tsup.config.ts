@@ -10,13 +10,6 @@ import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
 const TARGET = 'node20';
 
 /**
- * Node.js defines these symbols from 20.4 on, with these values. Without them, the library's disposable objects would
- * have a method named "undefined", and its `using` declarations would throw.
- */
-const DISPOSE_SYMBOLS = `Symbol.dispose ??= Symbol.for("nodejs.dispose");
-Symbol.asyncDispose ??= Symbol.for("nodejs.asyncDispose");`;
-
-/**
  * Gives every declaration file the global names that not every project has: `Disposable` comes from a `lib`,
  * `AbortSignal` from the DOM or from Node.js's types. Where `AbortSignal` exists, the empty declaration adds nothing to
  * it.
@@ -101,19 +94,16 @@ const external = (filter: RegExp, path: string): Plugin => ({
 const packageFiles = external(/\/package-files\.ts$/, './package-files.cjs');
 const forge = external(/\/forge\.cjs$/, './forge.cjs');
 
-/** Replaces the start of each `import()` of a computed path. */
-const computedImports = (replacement: string): Plugin => ({
-  name: 'computed imports',
+/** Tells an application's bundler to leave each `import()` of a computed path to Node.js, without a warning. */
+const runtimeImports: Plugin = {
+  name: 'runtime imports',
   setup: ({ onLoad }) =>
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      const contents = source.replaceAll(/\bimport\((?=\w)/g, replacement);
+      const contents = source.replaceAll(/\bimport\((?=\w)/g, 'import(/* webpackIgnore: true */ /* @vite-ignore */ ');
       return contents === source ? undefined : { contents, loader: 'ts' };
     }),
-});
-
-/** Tells an application's bundler to leave these imports to Node.js, without a warning. */
-const runtimeImports = computedImports('import(/* webpackIgnore: true */ /* @vite-ignore */ ');
+};
 
 const bundle = (options: BuildOptions): Promise<BuildResult> =>
   build({ ...options, bundle: true, plugins: [notices, ...(options.plugins ?? [])] });
@@ -169,19 +159,16 @@ async function buildWorkerScript(): Promise<void> {
     target: TARGET,
     platform: 'node',
     format: 'cjs',
-    plugins: [builtFiles, computedImports('importModule(')],
+    plugins: [builtFiles],
     // Names and short lines keep its stack traces readable.
     minifySyntax: true,
     minifyWhitespace: true,
     lineLimit: 120,
   });
-  // A thread inherits `--input-type=module`, so the script cannot rely on a global `require`. Early versions of
-  // Node.js 20 crash if an evaluated script calls `import()` after a garbage collection, so a module makes that call.
+  // A thread inherits `--input-type=module`, so the script cannot rely on a global `require`.
   const script = `"use strict";
-Promise.all([import("node:module"), import("data:text/javascript,export default (url) => import(url)")])
-.then(([{ createRequire }, { default: importModule }]) => {
+import("node:module").then(({ createRequire }) => {
 const require = createRequire(process.execPath);
-${DISPOSE_SYMBOLS}
 ${code}});
 //# sourceURL=zab-ensemble-worker.js`;
   // Every bundle of an application has this text, which would be more than half of it.
@@ -209,7 +196,6 @@ const library: Options = {
   target: TARGET,
   platform: 'node',
   removeNodeProtocol: false,
-  banner: { js: DISPOSE_SYMBOLS },
   esbuildPlugins: [notices, packageFiles, forge, playerScript, runtimeImports],
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,

@@ -13,8 +13,8 @@ import type { ServerSpec } from './members.ts';
 import type { Procedure } from './procedures.ts';
 
 /**
- * Options of `createNode`, which runs on any JavaScript runtime because the caller supplies transport, storage, clock
- * and random numbers. Every server of an ensemble needs the same `servers`, `election` and timing options.
+ * Options of `createNode`, whose caller supplies transport, storage, clock and random numbers. Every server of an
+ * ensemble needs the same `servers`, `election` and timing options.
  */
 export interface PortableNodeOptions {
   /**

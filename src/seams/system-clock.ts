@@ -1,6 +1,6 @@
 import { clearArray } from '../base/util/clear-array.ts';
 import { detached, detachedInternal } from '../base/util/detached.ts';
-import { afterTurn, clearTimeout, monotonicNow, setTimeout } from '../base/util/host-timers.ts';
+import { clearTimeout, monotonicNow, setImmediate, setTimeout } from '../base/util/host-timers.ts';
 import type { Clock, TimerHandle } from './clock.ts';
 import type { Random } from './random.ts';
 
@@ -23,7 +23,7 @@ export function systemClock(): Clock {
   if (simulated !== undefined) return simulated.clock;
   let queue: (() => void)[] = [];
   let running: (() => void)[] = [];
-  const schedule = afterTurn(() => {
+  const runBatch = (): void => {
     const batch = queue;
     queue = running;
     running = batch;
@@ -39,7 +39,8 @@ export function systemClock(): Clock {
       }
       clearArray(batch);
     }
-  });
+  };
+  const schedule = (): void => void setImmediate(runBatch);
   const wake = (): void => detachedInternal(schedule);
   return {
     now: monotonicNow,

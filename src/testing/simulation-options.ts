@@ -102,7 +102,7 @@ export interface SimulationOptions {
   /**
    * Makes the timers, `Date`, `performance.now`, `Math.random` and `crypto.randomUUID` of a simulated process its own:
    * they pause, drift and die with it, and follow the seed. Other code is unaffected, and `close()` restores the
-   * globals. Without it, a process that waits for a real timer fails the run. Requires Node.js 20.16 or later.
+   * globals. Without it, a process that waits for a real timer fails the run.
    *
    * @default false
    */

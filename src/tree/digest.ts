@@ -1,5 +1,6 @@
+import { crc32 as hostCrc32 } from 'node:zlib';
 import Long from 'long';
-import { allocBytes, hostCrc32, type Octets, writeOctets, writeUtf8 } from '../base/util/bytes.ts';
+import { allocBytes, type Octets, writeOctets, writeUtf8 } from '../base/util/bytes.ts';
 import { THRESHOLDS } from '../base/util/thresholds.ts';
 import { STAT_WORDS } from './store/row.ts';
 
@@ -78,8 +79,7 @@ export class NodeDigester {
     const view = this.#view;
     for (let i = 0; i < STAT_WORDS; i++) view.setInt32(length + 4 * i, words[at + i]);
     length += 4 * STAT_WORDS;
-    if (length >= THRESHOLDS.hostCrcBytes && hostCrc32 !== undefined)
-      return hostCrc32(this.#bytes.subarray(0, length)) | 0;
+    if (length >= THRESHOLDS.hostCrcBytes) return hostCrc32(this.#bytes.subarray(0, length)) | 0;
     return crc32(view, length);
   }
 }

@@ -111,22 +111,15 @@ export const noCycles: Rule = (files) => {
 
 const isBuiltin = (specifier: string): boolean => specifier.startsWith('node:') || builtinModules.includes(specifier);
 
-/** The layers that may use Node.js. All others, and whatever they import, must run in any JavaScript runtime. */
-const NODE_JS_LAYERS = new Set(['io/tls', 'nodejs', 'index', 'worker', 'cli']);
-
-export const portable: Rule = (files) => {
-  const roots = [...files.keys()].filter((path) => isSource(path) && !NODE_JS_LAYERS.has(layerOf(path) ?? ''));
-  return [...reachable(files, roots)].flatMap((path) => {
-    const text = files.get(path) ?? '';
-    const builtins = importsOf(path, text).filter(({ specifier }) => isBuiltin(specifier));
-    const globals = findInTree(path, text, (node) =>
-      ts.isIdentifier(node) && (node.text === 'Buffer' || node.text === 'process') && isReference(node)
-        ? `uses ${node.text}`
-        : undefined,
+/** The core does no I/O. It takes only a checksum from Node.js. */
+export const coreWithoutIo: Rule = (files) =>
+  [...files]
+    .filter(([path]) => /^src\/(?:zab|tree)\//.test(path) && isSource(path))
+    .flatMap(([path, text]) =>
+      importsOf(path, text)
+        .filter(({ specifier }) => isBuiltin(specifier) && specifier !== 'node:zlib')
+        .map(({ specifier }) => `${path}: imports ${specifier}`),
     );
-    return [...builtins.map(({ specifier }) => `${path}: imports ${specifier}`), ...globals];
-  });
-};
 
 const HIDDEN_INPUTS = new Set([
   'setTimeout',
@@ -187,7 +180,7 @@ export const noModuleState: Rule = (files) =>
     );
 
 /** The test tools, the command and the admin page have vocabularies of their own, and an alias repeats its name. */
-const OWN_NAMES = /^src\/(?:testing\/|cli\/|operations\/admin\/page\/|io\/wire\/deprecated-aliases\.ts)/;
+const OWN_NAMES = /^src\/(?:testing\/|cli\/|operations\/admin\/page\/)/;
 
 /** A class is a mechanism, so no other file of the library exports a class or a type of the same name. */
 export const uniqueClassNames: Rule = (files) => {

@@ -81,20 +81,10 @@ const cases: Record<string, Case> = {
     },
     says: /p\.ts -> src\/zab\/q\.ts -> src\/zab\/p\.ts/,
   },
-  'no Node built-in in a portable layer': {
-    rule: rules.portable,
-    bad: { 'src/io/wire/w.ts': "import { crc32 } from 'zlib';\nexport { crc32 };" },
-    says: /src\/io\/wire\/w\.ts: imports zlib/,
-  },
-  'no Node built-in behind a portable file': {
-    rule: rules.portable,
-    bad: { 'src/io/storage/memory-storage.ts': "import { n } from '../../nodejs/file.ts';\nexport const m = n;" },
-    says: /src\/nodejs\/file\.ts: imports node:fs/,
-  },
-  'no Node global in a portable layer': {
-    rule: rules.portable,
-    bad: { 'src/server/node/n.ts': 'export const b = Buffer.alloc(1);' },
-    says: /src\/server\/node\/n\.ts:1: uses Buffer/,
+  'no I/O in the core': {
+    rule: rules.coreWithoutIo,
+    bad: { 'src/tree/t.ts': "import { open } from 'fs';\nexport { open };" },
+    says: /src\/tree\/t\.ts: imports fs/,
   },
   'no clock in the core': {
     rule: rules.deterministicCore,

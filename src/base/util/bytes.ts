@@ -1,7 +1,3 @@
-/**
- * The only adapter around the host's byte primitives, so that the layers above run in Node.js and in a browser. In
- * Node.js, `Buffer`'s native string transcoders do the work; elsewhere plain loops and TextEncoder do.
- */
 declare const octetsBrand: unique symbol;
 
 /**
@@ -11,6 +7,7 @@ declare const octetsBrand: unique symbol;
  */
 export type Octets = string & { readonly [octetsBrand]: true };
 
+/** The transcoders behind `toString` and `write`, which skip the parsing of arguments. */
 interface NativeBuffer extends Uint8Array {
   latin1Slice(start: number, end: number): string;
   latin1Write(text: string, offset: number): number;
@@ -20,92 +17,44 @@ interface NativeBuffer extends Uint8Array {
 
 type ViewConstructor = new (memory: ArrayBufferLike, at: number, length: number) => Uint8Array;
 
-const host = globalThis as unknown as {
-  Buffer?: {
-    allocUnsafeSlow(n: number): NativeBuffer;
-    from: {
-      (b: ArrayBufferLike, o: number, n: number): NativeBuffer;
-      (text: string, encoding: 'latin1' | 'utf8'): NativeBuffer;
-    };
-    prototype: object;
-    [Symbol.species]?: ViewConstructor;
-  };
-  process?: { getBuiltinModule?(name: 'node:zlib'): { crc32?(bytes: Uint8Array): number } };
-};
-const native = host.Buffer !== undefined && 'latin1Slice' in host.Buffer.prototype ? host.Buffer : undefined;
-
-/** A new byte array of `size` bytes. In Node.js it is an unpooled Buffer and is not zeroed. */
-export function allocBytes(size: number): Uint8Array {
-  return native === undefined ? new Uint8Array(size) : native.allocUnsafeSlow(size);
-}
+/** A new unpooled Buffer of `size` bytes, which is not zeroed. */
+export const allocBytes = (size: number): Uint8Array => Buffer.allocUnsafeSlow(size);
 
 /**
- * `count` zeroed words, for long-lived tables. They use shared memory where it is available (some web pages forbid it),
- * because V8 collects its entire heap after each 64 MB of other buffers.
+ * `count` zeroed words, for long-lived tables. They use shared memory, because V8 collects its entire heap after each
+ * 64 MB of other buffers.
  */
-export function allocWords(count: number): Int32Array {
-  return typeof SharedArrayBuffer === 'undefined'
-    ? new Int32Array(count)
-    : new Int32Array(new SharedArrayBuffer(4 * count));
-}
+export const allocWords = (count: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * count));
 
 /** The big-endian int32 at `at`. */
 export const readInt = (b: Uint8Array, at: number): number =>
   (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
 
-/** A view over the same memory that the functions in this file can work on: in Node.js, a Buffer. */
-export function asBytes(view: Uint8Array): Uint8Array {
-  if (native === undefined || 'latin1Slice' in view) return view;
-  return native.from(view.buffer, view.byteOffset, view.byteLength);
-}
+/** A Buffer over the same memory, which the functions in this file need. */
+export const asBytes = (view: Uint8Array): Uint8Array =>
+  'latin1Slice' in view ? view : Buffer.from(view.buffer, view.byteOffset, view.byteLength);
 
-/** `Buffer` has a constructor for views that performs no checks in JavaScript. */
-const View = native?.[Symbol.species];
+/** Node.js has a constructor for views that performs no checks in JavaScript. In Bun and Deno it is `Buffer` itself. */
+const View: ViewConstructor = Reflect.get(Buffer, Symbol.species);
 /** A part of `memory` as {@link asBytes} would return it. Faster than `subarray`. */
 export const viewOf: (memory: ArrayBufferLike, at: number, length: number) => Uint8Array =
-  View === undefined || View === (native as unknown)
-    ? (memory, at, length) => asBytes(new Uint8Array(memory, at, length))
-    : (memory, at, length) => new View(memory, at, length);
+  View === (Buffer as unknown) ? Buffer.from : (memory, at, length) => new View(memory, at, length);
 
-const sliceLatin1Native = (b: Uint8Array, start: number, end: number): string =>
-  (b as NativeBuffer).latin1Slice(start, end);
-function sliceLatin1Portable(b: Uint8Array, start: number, end: number): string {
-  let text = '';
-  for (let at = start; at < end; at += 8192) {
-    text += String.fromCharCode(...b.subarray(at, Math.min(end, at + 8192)));
-  }
-  return text;
-}
-/**
- * Bytes `start..end` of `b` as {@link Octets}. `b` must come from {@link allocBytes} or {@link
- * asBytes}.
- */
-export const readOctets = (native ? sliceLatin1Native : sliceLatin1Portable) as (
-  b: Uint8Array,
-  start: number,
-  end: number,
-) => Octets;
+/** Bytes `start..end` of `b` as {@link Octets}. `b` must come from {@link allocBytes} or {@link asBytes}. */
+export const readOctets = (b: Uint8Array, start: number, end: number): Octets =>
+  (b as NativeBuffer).latin1Slice(start, end) as Octets;
 
-const writeLatin1Native = (b: Uint8Array, text: string, at: number): void =>
-  void (b as NativeBuffer).latin1Write(text, at);
-function writeLatin1Portable(b: Uint8Array, text: string, at: number): void {
-  for (let i = 0; i < text.length; i++) b[at + i] = text.charCodeAt(i);
-}
-const writeLatin1 = native ? writeLatin1Native : writeLatin1Portable;
 /**
  * Writes `octets` into `b` at `at`; the caller has reserved `octets.length` bytes. Short values skip the native call.
  */
 export function writeOctets(b: Uint8Array, octets: string, at: number): void {
-  if (octets.length > 24) return writeLatin1(b, octets, at);
+  if (octets.length > 24) return void (b as NativeBuffer).latin1Write(octets, at);
   for (let i = 0; i < octets.length; i++) b[at + i] = octets.charCodeAt(i);
 }
 
-const decoder = new TextDecoder();
-const encoder = new TextEncoder();
 /** Bytes `start..end` of `b` decoded as UTF-8 (malformed input becomes U+FFFD). */
-export const readUtf8: (b: Uint8Array, start: number, end: number) => string = native
-  ? (b, start, end) => (b as NativeBuffer).utf8Slice(start, end)
-  : (b, start, end) => decoder.decode(b.subarray(start, end));
+export const readUtf8 = (b: Uint8Array, start: number, end: number): string =>
+  (b as NativeBuffer).utf8Slice(start, end);
 
 /** Writes `text` as UTF-8 at `at` and returns the number of bytes. The caller has reserved `3 * text.length` bytes. */
 export function writeUtf8(b: Uint8Array, text: string, at: number): number {
@@ -119,8 +68,7 @@ export function writeUtf8(b: Uint8Array, text: string, at: number): number {
     }
     if (i === length) return length;
   }
-  if (native) return (b as NativeBuffer).utf8Write(text, at);
-  return encoder.encodeInto(text, b.subarray(at)).written;
+  return (b as NativeBuffer).utf8Write(text, at);
 }
 
 /** The bytes of a view as {@link Octets}: a copy, independent of the view from then on. */
@@ -144,24 +92,17 @@ const NATIVE_TEXT = 64;
 
 /** The UTF-8 form of a text as {@link Octets}. It keeps no other string alive. */
 export function octetsFromText(text: string): Octets {
-  if (native !== undefined && text.length >= NATIVE_TEXT) return octetsFromBytes(native.from(text, 'utf8'));
+  if (text.length >= NATIVE_TEXT) return octetsFromBytes(Buffer.from(text));
   for (let i = 0; i < text.length; i++) {
-    if (text.charCodeAt(i) > 0x7f) return octetsFromBytes(encoder.encode(text));
+    if (text.charCodeAt(i) > 0x7f) return octetsFromBytes(Buffer.from(text));
   }
   return detached(text) as Octets;
 }
 
-/**
- * A new byte array with the value of `octets`. In Node.js it is a Buffer like those from `Buffer.from`: small ones
- * share an 8 KiB pool, which costs a third as much as a separate allocation.
- */
-export const octetsToBytes: (octets: Octets) => Uint8Array = native
-  ? (octets) => native.from(octets, 'latin1')
-  : (octets) => {
-      const out = allocBytes(octets.length);
-      writeOctets(out, octets, 0);
-      return out;
-    };
+/** A new Buffer with the value of `octets`. Small ones share a pool, which costs a third as much as an allocation. */
+export const octetsToBytes = (octets: Octets): Uint8Array => Buffer.from(octets, 'latin1');
+
+const decoder = new TextDecoder();
 
 /** `octets` decoded as UTF-8. */
 export function octetsToText(octets: Octets): string {
@@ -169,9 +110,4 @@ export function octetsToText(octets: Octets): string {
 }
 
 /** Two lower-case hexadecimal digits for each byte. */
-export const toHex = (bytes: Uint8Array): string =>
-  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-
-/** The host's CRC-32, unsigned. Node.js has it since 20.16; it is synchronous and uses no thread pool. */
-export const hostCrc32: ((bytes: Uint8Array) => number) | undefined =
-  host.process?.getBuiltinModule?.('node:zlib').crc32;
+export const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

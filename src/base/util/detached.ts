@@ -1,3 +1,4 @@
+import { type AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { acrossCopies } from './across-copies.ts';
 
 /*
@@ -5,33 +6,6 @@ import { acrossCopies } from './across-copies.ts';
  * creates them. A node or a session works for all its callers, so that work must neither run in the context of whichever
  * request happened to trigger it nor keep that context alive.
  */
-
-interface AsyncResource {
-  runInAsyncScope<T>(fn: () => T): T;
-  emitDestroy(): unknown;
-}
-
-type NewResource = new (type: string, options: { readonly requireManualDestroy: boolean }) => AsyncResource;
-
-/** The part of an `AsyncLocalStorage` that is needed to keep its store. */
-export interface ContextStorage {
-  getStore(): unknown;
-  run<T>(store: unknown, fn: () => T): T;
-}
-
-interface AsyncHooks {
-  readonly AsyncResource?: NewResource;
-  readonly AsyncLocalStorage?: new () => ContextStorage & { disable(): void };
-}
-
-const host = globalThis as unknown as {
-  /** Only Node.js has it. */
-  readonly process?: { getBuiltinModule?(name: string): AsyncHooks | undefined };
-};
-
-/** Undefined in a browser and before Node.js 20.16. */
-export const asyncHooks: AsyncHooks | undefined = host.process?.getBuiltinModule?.('node:async_hooks');
-const Resource = asyncHooks?.AsyncResource;
 
 const TYPE = 'ZabEnsemble';
 const MANUAL = { requireManualDestroy: true };
@@ -43,8 +17,8 @@ const CONTEXT_KEYS: readonly unknown[] = ['kResourceStore', 'context_frame'];
  * A resource without a context. A framework can load this module during a request, and no API leaves all contexts, so
  * the inherited one is erased. On a runtime that stores it elsewhere, the context of the first import remains.
  */
-function emptyResource(New: NewResource): AsyncResource {
-  const resource = new New(TYPE, MANUAL);
+function emptyResource(): AsyncResource {
+  const resource = new AsyncResource(TYPE, MANUAL);
   for (const key of Object.getOwnPropertySymbols(resource))
     if (CONTEXT_KEYS.includes(key.description)) Reflect.set(resource, key, undefined);
   // Mark the resource as destroyed, so that a test runner does not report it as an open handle. It stays usable.
@@ -52,17 +26,16 @@ function emptyResource(New: NewResource): AsyncResource {
   return resource;
 }
 
-const empty = Resource && emptyResource(Resource);
+const empty = emptyResource();
 
 /** The storages whose stores survive {@link detached}: the simulator's. All copies of this package share the set. */
-export const keptStorages: Set<ContextStorage> = acrossCopies('kept-storages', () => new Set());
+export const keptStorages: Set<AsyncLocalStorage<unknown>> = acrossCopies('kept-storages', () => new Set());
 
 /** Calls `fn` synchronously, outside the caller's async context. */
 export function detached<T>(fn: () => T): T {
-  if (Resource === undefined || empty === undefined) return fn();
   const task = keptStorages.size === 0 ? fn : keeping(keptStorages, fn);
   // Each call has its own resource, because `enterWith` changes the one that it runs in.
-  const own = empty.runInAsyncScope(() => new Resource(TYPE, MANUAL));
+  const own = empty.runInAsyncScope(() => new AsyncResource(TYPE, MANUAL));
   try {
     return own.runInAsyncScope(task);
   } finally {
@@ -72,19 +45,18 @@ export function detached<T>(fn: () => T): T {
 
 /** A cheaper {@link detached} for a function that calls no code of the application. */
 export function detachedInternal(fn: () => void): void {
-  if (empty === undefined || keptStorages.size > 0) detached(fn);
+  if (keptStorages.size > 0) detached(fn);
   else empty.runInAsyncScope(fn);
 }
 
 /** Makes `fn` run in the current async context, wherever it is called from. */
 export function bound<Args extends unknown[], T>(fn: (...args: Args) => T): (...args: Args) => T {
-  if (Resource === undefined) return fn;
-  const resource = new Resource(TYPE, MANUAL);
+  const resource = new AsyncResource(TYPE, MANUAL);
   resource.emitDestroy();
   return (...args) => resource.runInAsyncScope(() => fn(...args));
 }
 
-function keeping<T>(storages: Iterable<ContextStorage>, fn: () => T): () => T {
+function keeping<T>(storages: Iterable<AsyncLocalStorage<unknown>>, fn: () => T): () => T {
   let task = fn;
   for (const storage of storages) {
     const [store, inner] = [storage.getStore(), task];

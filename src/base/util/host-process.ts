@@ -1,18 +1,9 @@
-const host = globalThis as unknown as {
-  /** A browser has none, and `getBuiltinModule` needs Node.js 20.16. */
-  readonly process?: {
-    readonly pid: number;
-    readonly env: { readonly HOSTNAME?: string };
-    getBuiltinModule?(name: 'node:os'): { hostname(): string };
-  };
-};
+import { hostname } from 'node:os';
 
 /** The name of this host or container, with only characters that any client accepts in a znode's name. */
 export function hostName(fallback?: string): string | undefined {
-  const runtime = host.process;
   try {
-    const name = runtime && ((runtime.getBuiltinModule?.('node:os').hostname() ?? runtime.env.HOSTNAME) || fallback);
-    return name
+    return (hostname() || fallback)
       ?.toLowerCase()
       .replaceAll(/[^a-z\d.-]/g, '-')
       .slice(0, 63);
@@ -25,5 +16,5 @@ export function hostName(fallback?: string): string | undefined {
 /** This process as `host:pid`. */
 export function hostProcess(): string | undefined {
   const name = hostName('unknown');
-  return name && `${name}:${host.process?.pid}`;
+  return name && `${name}:${process.pid}`;
 }

@@ -1,3 +1,5 @@
+import { decodeText, NOT_UTF8 } from './text-file.ts';
+
 /* Normalises PEM files to the one form that OpenSSL always reads. */
 
 const BLOCK = /-----BEGIN ([A-Z\d ]+)-----((?:[^-]|-(?!--))*)-----END \1-----/g;
@@ -11,11 +13,11 @@ export function pemBlock(label: string, base64: string, headers: readonly string
 
 /**
  * The text with each block on lines of its own, whatever its byte-order marks, line endings and
- * indentation. An incomplete block stays as it is, so that OpenSSL reports it.
+ * indentation. An incomplete block stays as it is, so that OpenSSL reports it. Throws a RangeError for UTF-16.
  */
 export function normalizePem(pem: string | Uint8Array): string {
-  // PEM is ASCII, so UTF-16 differs from it only by zero bytes.
-  const text = (typeof pem === 'string' ? pem : new TextDecoder().decode(pem)).replaceAll('\0', '');
+  const text = typeof pem === 'string' ? pem : decodeText(pem);
+  if (text.includes([...'-----BEGIN'].join('\0'))) throw new RangeError(`the PEM file ${NOT_UTF8}`);
   return text.replace(BLOCK, (_block, label: string, body: string) => {
     const headers = [...body.matchAll(HEADER)].map(([, header]) => header);
     return `\n${pemBlock(label, body.replace(HEADER, '').replace(/\s/g, ''), headers)}`;

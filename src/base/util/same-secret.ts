@@ -1,6 +1,6 @@
 /**
  * Compares a string with a secret in constant time: it examines all characters, so the timing reveals at most the
- * length.
+ * length. `timingSafeEqual` needs Buffers, which would double the cost of a read under a `digest` ACL.
  */
 export function isSameSecret(a: string, b: string): boolean {
   let difference = a.length ^ b.length;

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { emitHostWarning } from '../../base/util/host-warning.ts';
-import { readTextFile } from '../../base/util/text-file.ts';
+import { checkedText } from '../../base/util/text-file.ts';
 import type { ConnectOptions, Credential, SaslLogin } from '../../index.ts';
 import { JaasFile } from '../../operations/zoo-cfg/jaas.ts';
 import { FlagError } from './flag-error.ts';
@@ -33,14 +32,7 @@ function split(text: string, form: string): [string, string] {
 
 function loginIn(path: string): SaslLogin {
   try {
-    const { text, latin1, encoding } = readTextFile(readFileSync(path));
-    const file = new JaasFile(text);
-    const login = file.login('Client');
-    const changed = file.differencesFrom(latin1).filter((option) => option.endsWith(' Client'));
-    if (changed.length > 0)
-      emitHostWarning(
-        `--jaas ${path}: read as ${encoding}; releases up to 0.3.0 read ${changed.join(', ')} as ISO 8859-1`,
-      );
+    const login = new JaasFile(checkedText(readFileSync(path))).login('Client');
     if (login === undefined) throw new Error('section Client is missing');
     return login;
   } catch (error) {

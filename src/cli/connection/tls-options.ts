@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
+import { normalizePem } from '../../base/util/pem.ts';
+import { passwordIn } from '../../base/util/text-file.ts';
 import type { TlsClientOptions } from '../../index.ts';
 import { readKeyStore, readTrustStore } from '../../io/tls/key-store.ts';
-import { withPasswordIn } from '../../nodejs/zoo-cfg/password-file.ts';
 import { FlagError } from './flag-error.ts';
 
 /** The command-line options for TLS. */
@@ -34,17 +35,13 @@ export function tlsOf(values: TlsValues): TlsClientOptions | undefined {
   const { tls, ca, cert, key, 'passphrase-file': secret, servername, insecure } = values;
   if (!tls && [ca, cert, key, secret, servername].every((value) => value === undefined) && !insecure) return undefined;
   if (key !== undefined && cert === undefined) throw new FlagError('key', ' requires --cert');
-  const password = secret === undefined ? Buffer.alloc(0) : readAt('passphrase-file', secret, (bytes) => bytes);
+  const password = secret === undefined ? '' : readAt('passphrase-file', secret, passwordIn);
   // One file may have both.
-  const keyBytes = key === undefined ? Buffer.alloc(0) : readAt('key', key, (bytes) => bytes);
+  const keyBytes = Buffer.from(key === undefined ? '' : readAt('key', key, normalizePem));
   return {
     ...(cert !== undefined &&
-      readAt('cert', cert, (bytes) =>
-        withPasswordIn(password, (text) => readKeyStore(Buffer.concat([bytes, keyBytes]), text)),
-      )),
-    ...(ca !== undefined && {
-      ca: readAt('ca', ca, (bytes) => withPasswordIn(password, (text) => readTrustStore(bytes, text))),
-    }),
+      readAt('cert', cert, (bytes) => readKeyStore(Buffer.concat([bytes, keyBytes]), password))),
+    ...(ca !== undefined && { ca: readAt('ca', ca, (bytes) => readTrustStore(bytes, password)) }),
     ...(servername !== undefined && { servername }),
     rejectUnauthorized: !insecure,
   };

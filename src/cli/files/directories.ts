@@ -1,8 +1,6 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { readTextFile } from '../../base/util/text-file.ts';
-import { configTextOf } from '../../nodejs/zoo-cfg/properties-file.ts';
-import { readProperties } from '../../operations/zoo-cfg/properties.ts';
+import { propertiesFileOf } from '../../nodejs/zoo-cfg/properties-file.ts';
 import { UsageError } from '../parse-options.ts';
 
 /** How a snapshot (plain, gzip or Snappy) and a log begin, in Latin-1. */
@@ -22,8 +20,8 @@ export async function findDirectories(
       `${path} is a snapshot or a log, not a data directory. To read a backup, restore it into an empty directory`,
     );
   }
-  const { text } = configTextOf(readTextFile(await readFile(path)));
-  const values = new Map(readProperties(text).map(({ key, value }) => [key, value]));
+  const { properties } = propertiesFileOf(path, await readFile(path));
+  const values = new Map(properties.map(({ key, value }) => [key, value]));
   const [dataDir, dataLogDir] = [values.get('dataDir'), values.get('dataLogDir')];
   if (!dataDir) throw new UsageError(`${path}: dataDir is not set`);
   return {

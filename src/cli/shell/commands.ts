@@ -2,8 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import { Err } from '../../base/model/codes.ts';
 import { parseZxidHex } from '../../base/model/zxid.ts';
 import { printable } from '../../base/util/printable.ts';
-import { readTextFile } from '../../base/util/text-file.ts';
 import { type CreateMode, formatZxid, type MembersChange, type Stat, type WatchEvent, ZabError } from '../../index.ts';
+import { propertiesFileOf } from '../../nodejs/zoo-cfg/properties-file.ts';
 import { readServerLine } from '../../server/membership/server-line.ts';
 import type { Arguments, CommandSyntax } from './arguments.ts';
 import { type Calls, unlessAborted } from './calls.ts';
@@ -265,9 +265,9 @@ export const COMMANDS = {
       const all =
         file === undefined
           ? listOf(args.all('members'))
-          : readTextFile(await readFile(file))
-              .text.split(/[\r\n]+/)
-              .filter((line) => line.startsWith('server.'));
+          : propertiesFileOf(file, await readFile(file))
+              .properties.filter(({ key }) => key.startsWith('server.'))
+              .map(({ key, value }) => `${key}=${value}`);
       if (all.length > 0 && add.length + remove.length > 0)
         throw new UsageError('-file and -members cannot be combined with -add or -remove');
       if (all.length + add.length + remove.length === 0) throw new UsageError('no change specified');

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
-import { readTextFile } from '../../base/util/text-file.ts';
+import { decodeText, isMisread, NOT_UTF8 } from '../../base/util/text-file.ts';
 import type { Arguments } from './arguments.ts';
 import { unlessAborted } from './calls.ts';
 import type { Output } from './output.ts';
@@ -32,7 +32,7 @@ export async function dataOf(args: Arguments, word: string | undefined, sources:
       );
     bytes = bytesOf(word);
   }
-  return isBase64 ? decodeBase64(readTextFile(bytes).text) : bytes;
+  return isBase64 ? decodeBase64(decodeText(bytes)) : bytes;
 }
 
 async function readFile(file: string, limit: number, { stdin, signal }: DataSources): Promise<Buffer> {
@@ -63,6 +63,6 @@ function decodeBase64(text: string): Buffer {
   const bytes = Buffer.from(compact, 'base64');
   const canonical = bytes.toString('base64');
   if (compact !== canonical && compact !== canonical.replace(/=+$/, ''))
-    throw new UsageError('the data is not valid base64');
+    throw new UsageError(`the data ${isMisread(text) ? NOT_UTF8 : 'is not valid base64'}`);
   return bytes;
 }

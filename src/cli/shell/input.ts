@@ -1,13 +1,12 @@
 import { createInterface, type Interface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { narrowed } from '../text-stream.ts';
 import { textOf } from './words.ts';
 
-/** The lines of a script. Unlike readline, it preserves bytes that are not UTF-8. */
+/** The lines of a script, without a byte-order mark. Unlike readline, it preserves bytes that are not UTF-8. */
 export async function* scriptLines(input: Readable): AsyncGenerator<string> {
-  const decoded = (line: string): string => textOf(Buffer.from(line, 'latin1'));
+  const decoded = (line: string): string => textOf(Buffer.from(line, 'latin1')).replace(/^\ufeff/, '');
   let rest = '';
-  for await (const chunk of narrowed(input)) {
+  for await (const chunk of input as AsyncIterable<Buffer>) {
     // The empty line between the halves of a CRLF is skipped like any other.
     const lines = chunk.toString('latin1').split(/[\r\n]/);
     lines[0] = rest + lines[0];

@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
+import { NOT_UTF8 } from '../../base/util/text-file.ts';
 import { type WatchEvent, ZabError } from '../../index.ts';
 import { Arguments } from './arguments.ts';
 import { callsOf, unlessAborted, Writes } from './calls.ts';
@@ -117,6 +118,10 @@ class Shell {
       if (this.#isInterrupted) return EXIT.interrupted;
       const words = wordsOf(line, this.#output.warn);
       if (words.length === 0) continue;
+      if (words[0].includes('\0')) {
+        this.#output.error(new UsageError(`standard input ${NOT_UTF8}`));
+        return EXIT.misused;
+      }
       if (words[0] === 'quit' || words[0] === 'exit') break;
       this.#history.push(line);
       code = await this.#run(words);

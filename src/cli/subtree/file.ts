@@ -4,7 +4,7 @@ import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { getSystemErrorMap, promisify } from 'node:util';
 import { printable } from '../../base/util/printable.ts';
-import { wideFormOf } from '../../base/util/text-file.ts';
+import { checkedText } from '../../base/util/text-file.ts';
 import { ZabError } from '../../index.ts';
 import { FileModes } from '../../nodejs/disk/file-modes.ts';
 import { syncDirectory } from '../../nodejs/disk/sync-directory.ts';
@@ -18,7 +18,7 @@ const MAX_FILE_BYTES = MAX_FILE_MIB * 0x100000;
 /** Reads an export from a file, or from standard input for `-`. */
 export async function readSubtreeFile(file: string): Promise<Subtree> {
   try {
-    return parseSubtree(decode(await readBytes(file)));
+    return parseSubtree(checkedText(await readBytes(file)));
   } catch (error) {
     const name = file === '-' ? 'standard input' : file;
     throw new ZabError('BAD_ARGUMENTS', `${name}: ${(error as Error).message}. Nothing was changed`);
@@ -38,18 +38,6 @@ async function readBytes(file: string): Promise<Buffer> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
-}
-
-/** Accepts a byte-order mark, and the UTF-16 that PowerShell's `>` writes. */
-function decode(bytes: Buffer): string {
-  const wide = wideFormOf(bytes);
-  if (wide?.width === 4) throw new Error('it is UTF-32: save it as UTF-8');
-  const encoding = wide === undefined ? 'utf-8' : `utf-16${wide.isLittleEndian ? 'le' : 'be'}`;
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    throw new Error(`it is not valid ${encoding.toUpperCase()}`);
-  }
 }
 
 /** The text of an export, in chunks. Throws if `import` could not read it. */

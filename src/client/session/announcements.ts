@@ -1,6 +1,7 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Session } from '../../api/session.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
-import { asyncHooks, type ContextStorage, detached } from '../../base/util/detached.ts';
+import { detached } from '../../base/util/detached.ts';
 
 /*
  * In a full tree the leader lets a job store as much as its completion will free (tree/budget/advances.ts). An
@@ -16,18 +17,15 @@ export interface Payer {
 }
 
 interface Jobs {
-  readonly storage: (ContextStorage & { disable(): void }) | undefined;
+  readonly storage: AsyncLocalStorage<unknown>;
   running: number;
 }
 
 /** The async context of jobs, which recipes/runtime/job.ts enters. */
-export const jobs = acrossCopies('jobs', (): Jobs => {
-  const Storage = asyncHooks?.AsyncLocalStorage;
-  return { storage: Storage && new Storage(), running: 0 };
-});
+export const jobs = acrossCopies('jobs', (): Jobs => ({ storage: new AsyncLocalStorage(), running: 0 }));
 
 export const currentPayer = (): Payer | undefined =>
-  jobs.running === 0 ? undefined : (jobs.storage?.getStore() as { readonly payer?: Payer } | undefined)?.payer;
+  jobs.running === 0 ? undefined : (jobs.storage.getStore() as { readonly payer?: Payer } | undefined)?.payer;
 
 /** Announces the calls that `write` makes before it returns as those of `claim`, if there is one. */
 export function announced<T>(session: Pick<Session, 'multi'>, claim: string | undefined, write: () => T): T {

@@ -2,6 +2,7 @@ import type Long from 'long';
 import { DataError } from '../../base/model/errors.ts';
 import type { SnapshotSource } from '../../base/model/records.ts';
 import { compareZxid, formatZxid, minZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { isMisread, NOT_UTF8 } from '../../base/util/text-file.ts';
 import type { FileSystem, LockNotes } from '../../seams/file-system.ts';
 import type { NewGunzip } from '../../seams/gunzip.ts';
 import type { DiskUsage, Recovered, RecoverySink, StorageOptions } from '../../seams/storage.ts';
@@ -215,6 +216,7 @@ export class DataDirectory implements Store {
       if (stored.trim() === '') throw new Error(`${directory}/myid is empty: it must contain the id of this server`);
       const proposed = yield* this.#disk.readText(`${directory}/${PROPOSED_ID_FILE}`);
       if (readServerId(proposed ?? '') !== own) {
+        if (isMisread(stored)) throw new Error(`${directory}/myid ${NOT_UTF8}`);
         const isInstance = (yield* this.#disk.size(`${directory}/${INSTANCE_FILE}`)) >= 0;
         const hint = isInstance ? '. It is an instance of a fleet, which needs the option discover' : '';
         throw new DataError(

@@ -1,6 +1,6 @@
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import { allocBytes, readUtf8 } from '../../base/util/bytes.ts';
-import { readTextFile } from '../../base/util/text-file.ts';
+import { decodeText } from '../../base/util/text-file.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { FileSystem, LockNotes, OpenFile, OpenMode } from '../../seams/file-system.ts';
 import type { NewGunzip } from '../../seams/gunzip.ts';
@@ -173,7 +173,7 @@ export class Disk {
   /** The first 4096 bytes of a hand-written file, as text; undefined if it does not exist. */
   *readText(path: string): Steps<string | undefined> {
     const bytes = yield* this.readStart(path, 4096);
-    return bytes === undefined ? undefined : readTextFile(bytes).text;
+    return bytes === undefined ? undefined : decodeText(bytes);
   }
 
   /** The text of a file that this library wrote; undefined if it does not exist. */

@@ -1,27 +1,13 @@
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { Fifo } from '../../base/util/fifo.ts';
 import { setImmediate } from '../../base/util/host-timers.ts';
 import { countTraffic } from '../../base/util/traffic.ts';
 import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
 import { type ConnectionFault, type SystemError, textOf } from '../tls/faults.ts';
 
-/** The part of a `net.Socket` or `tls.TLSSocket` that is used, so that this file imports nothing of Node.js. */
-export interface NodeStream {
-  readonly destroyed: boolean;
-  readonly writable: boolean;
-  readonly writableLength: number;
-  readonly localAddress?: string;
-  readonly encrypted?: boolean;
-  readonly authorized?: boolean;
-  getPeerX509Certificate?(): { readonly raw: Uint8Array } | undefined;
-  on(event: 'data', listener: (chunk: Uint8Array) => void): unknown;
-  on(event: 'error', listener: (error: Error) => void): unknown;
-  on(event: string, listener: () => void): unknown;
-  write(bytes: Uint8Array, taken?: (error?: Error | null) => void): unknown;
-  end(): unknown;
-  pause(): unknown;
-  resume(): unknown;
-  destroy(): unknown;
-}
+/** A socket with or without TLS. */
+type NodeStream = Socket & Partial<Pick<TLSSocket, 'encrypted' | 'authorized' | 'getPeerX509Certificate'>>;
 
 const RESOLVED = Promise.resolve(null);
 const NO_BYTES = new Uint8Array(0);

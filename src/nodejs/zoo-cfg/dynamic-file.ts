@@ -3,18 +3,16 @@ import { open, readFile, realpath, rm, stat } from 'node:fs/promises';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { ServerSpec } from '../../api/members.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { counterOf, type LongInput, zxidHex } from '../../base/model/zxid.ts';
-import { readTextFile } from '../../base/util/text-file.ts';
 import { checkedLong } from '../../client/session/arguments.ts';
 import { storageError } from '../../io/storage/storage-error.ts';
-import { type Property, readProperties } from '../../operations/zoo-cfg/properties.ts';
+import { escapedText, type Property } from '../../operations/zoo-cfg/properties.ts';
 import { VERSION_SUFFIX } from '../../operations/zoo-cfg/settings.ts';
 import { MemberLines } from '../../server/membership/member-lines.ts';
 import { configText } from '../../zab/ensemble-config.ts';
 import { renameFile } from '../disk/busy-files.ts';
 import { syncDirectory } from '../disk/sync-directory.ts';
-import { configTextOf } from './properties-file.ts';
+import { propertiesFileOf } from './properties-file.ts';
 
 /**
  * Saves the membership after a reconfiguration, so that the next start finds it. As in ZooKeeper, it is written to a
@@ -51,10 +49,8 @@ async function saveMembers(
   servers: readonly ServerSpec[],
   id: number | undefined,
 ): Promise<string | undefined> {
-  const content = readTextFile(await readFile(path));
-  const properties = propertiesOf(path, configTextOf(content).text);
-  // Other lines keep their bytes, and so their meaning to every reader.
-  const text = content.form === 'UTF-16' || content.form === 'UTF-32' ? escaped(content.text) : content.latin1;
+  const bytes = await readFile(path);
+  const { properties } = propertiesFileOf(path, bytes);
   const dynamic = properties.findLast(({ key }) => key === 'dynamicConfigFile');
   const listed = properties.filter(({ key }) => MemberLines.has(key));
   const line = dynamic ?? listed.shift();
@@ -68,27 +64,18 @@ async function saveMembers(
   const file = `${stem}.${zxidHex(zxid)}`;
   const access = await stat(path);
   const members = configText(servers).split('\n').slice(0, -1);
-  await replace(file, escaped(`${members.join('\n')}\n`), access);
-  const lines = text.split(/\r\n|\r|\n/);
+  await replace(file, escapedText(`${members.join('\n')}\n`), access);
+  // Other lines keep their bytes, and so their meaning to every reader.
+  const lines = bytes.toString('latin1').split(/\r\n|\r|\n/);
   const isMoved = servers.some((server) => server.id === id && server.client !== undefined);
   const obsolete = properties.filter(({ key }) => isMoved && (key === 'clientPort' || key === 'clientPortAddress'));
-  for (const { line: first } of [line, ...listed, ...obsolete].sort((a, b) => b.line - a.line)) {
-    let end = first;
-    while (/(?<!\\)(?:\\\\)*\\$/.test(lines[end - 1])) end++;
+  for (const { line: first, lastLine } of [line, ...listed, ...obsolete].sort((a, b) => b.line - a.line)) {
     const replacement = first === line.line ? [...implied, `dynamicConfigFile=${file.replaceAll('\\', '\\\\')}`] : [];
-    lines.splice(first - 1, end - first + 1, ...replacement.map(escaped));
+    lines.splice(first - 1, lastLine - first + 1, ...replacement.map(escapedText));
   }
   // Preserves a symbolic link.
   await replace(await realpath(path), lines.join('\n'), access);
   return file;
-}
-
-function propertiesOf(path: string, text: string): Property[] {
-  try {
-    return readProperties(text);
-  } catch (cause) {
-    throw new ZabError('BAD_OPTIONS', `${path}: ${(cause as Error).message}`, 'not-done', undefined, { cause });
-  }
 }
 
 /** The settings that the server lines imply, and that would change when those lines move to a dynamic file. */
@@ -110,19 +97,13 @@ function impliedSettings(
     .map(([name, value]) => `${name}=${value}`);
 }
 
-/** ASCII with `\u` escapes, which has only one reading. */
-const escaped = (text: string): string =>
-  text.replaceAll(/[^\0-\x7f]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);
-
 /** Replaces a file durably, including its directory entry, because the next file to be replaced can refer to it. */
 async function replace(path: string, octets: string, { mode, uid, gid }: fs.Stats): Promise<void> {
   const temporary = `${path}.tmp`;
   await rm(temporary, { force: true });
   try {
     // The file can contain passwords, so it is private until its final mode is set.
-    const file = await open(temporary, 'wx', 0o600);
-    // A FileHandle is not disposable before Node.js 20.4.
-    await using _closing = { [Symbol.asyncDispose]: () => file.close() };
+    await using file = await open(temporary, 'wx', 0o600);
     // Only root can change the owner. Other users can keep the group if they belong to it.
     const hasGroup = await file
       .chown(uid, gid)

@@ -1,56 +1,49 @@
 import { existsSync } from 'node:fs';
-import type { TextFile } from '../../base/util/text-file.ts';
-import { type Property, readProperties } from '../../operations/zoo-cfg/properties.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { decodeText, isMisread, NOT_UTF8 } from '../../base/util/text-file.ts';
+import { escapedText, type Property, readProperties } from '../../operations/zoo-cfg/properties.ts';
 
-/** The keys whose values are paths. */
-const PATH_KEY =
-  /^(?:data(?:Log)?Dir|dynamicConfigFile|java\.security\.auth\.login\.config|authProvider\..+|ssl\..+\.(?:location|passwordPath))$/;
-
-/** The text of a configuration file, and one note for each setting that depends on its encoding. */
-export interface ConfigText {
+/** The text of a configuration file, and its settings. */
+export interface PropertiesFile {
   readonly text: string;
-  readonly notes: readonly string[];
+  readonly properties: readonly Property[];
 }
 
 /**
- * Settings are read as they were typed. ZooKeeper and releases up to 0.3.0 read them as ISO 8859-1 and might have
- * created files under those names, so such a path is kept while it is in use: the server would otherwise start empty.
+ * Reads a configuration file as UTF-8. Comments can have any bytes. Throws BAD_OPTIONS for a syntax error, for a setting
+ * in another encoding, and for a path that is in use under another name.
  */
-export function configTextOf({ text, latin1, encoding }: TextFile): ConfigText {
-  if (text === latin1) return { text, notes: [] };
-  const [typed, former] = [text, latin1].map(propertiesOrNone);
-  const [lines, formerLines] = [text, latin1].map((all) => all.split(/\r\n|\r|\n/));
-  const notes: string[] = [];
-  for (const [index, { key, value, line }] of typed.entries()) {
-    const other = former[index];
-    if (other === undefined || (other.key === key && other.value === value)) continue;
-    const isPath = PATH_KEY.test(key);
-    // An unknown key can be part of a password.
-    const where = isPath ? `line ${line}: ${key}` : `line ${line}`;
-    if (isPath && isInUse(other.value, value)) {
-      const end = typed[index + 1]?.line ?? lines.length + 1;
-      for (let at = line - 1; at < end - 1; at++) lines[at] = formerLines[at];
-      notes.push(
-        `${where} is read as ISO 8859-1, as in ZooKeeper, because ${other.value} exists. To use ${value}, stop the server and move it there`,
-      );
-    } else {
-      notes.push(
-        `${where} is read as ${encoding}, but ZooKeeper and releases up to 0.3.0 read it as ISO 8859-1. Write characters outside ASCII as \\uXXXX`,
-      );
-    }
+export function propertiesFileOf(path: string, bytes: Uint8Array): PropertiesFile {
+  const text = decodeText(bytes);
+  try {
+    const properties = readProperties(text);
+    checkEncoding(properties);
+    checkPaths(properties, readProperties(Buffer.from(text).toString('latin1')));
+    return { text, properties };
+  } catch (cause) {
+    throw new ZabError('BAD_OPTIONS', `${path}: ${(cause as Error).message}`, 'not-done', undefined, { cause });
   }
-  return { text: lines.join('\n'), notes };
 }
 
-/** Data under the former name always wins, because the last server to use that name had no other. */
-const isInUse = (former: string, typed: string): boolean =>
-  existsSync(`${former}/version-2`) || (existsSync(former) && !existsSync(typed));
+/** The message has no value and no unknown key, because either might be part of a password. */
+function checkEncoding(properties: readonly Property[]): void {
+  const misread = properties.filter(({ key, value }) => isMisread(key + value));
+  if (misread.length === 0) return;
+  const directory = misread.find(({ key }) => key === 'dataDir' || key === 'dataLogDir');
+  const advice = directory ? `, and check that ${directory.key} then names the directory that has the data` : '';
+  throw new RangeError(`line ${misread[0].line} ${NOT_UTF8}${advice}`);
+}
 
-/** The parser reports syntax errors. */
-function propertiesOrNone(text: string): Property[] {
-  try {
-    return readProperties(text);
-  } catch {
-    return [];
+/**
+ * ZooKeeper reads the file as ISO 8859-1, as releases up to 0.3.0 did, and so creates other directories than those that
+ * were typed. A server that passed over one of them would start empty.
+ */
+function checkPaths(typed: readonly Property[], asLatin1: readonly Property[]): void {
+  for (const [index, { key, value, line }] of typed.entries()) {
+    const former = asLatin1[index]?.value ?? value;
+    if (former === value || !existsSync(former)) continue;
+    const problem = `line ${line}: ${key} is ${value}, but ${former} exists, which is its name in ISO 8859-1`;
+    const kept = escapedText(former.replaceAll('\\', '\\\\'));
+    throw new RangeError(`${problem}. Write ${key}=${kept} to go on using that, or else move or delete it`);
   }
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { readTextFile } from '../../base/util/text-file.ts';
+import { checkedText } from '../../base/util/text-file.ts';
 
 /** Other styles of comments need a space, which a generated secret does not have. */
 const COMMENT = /^(?:#|(?:;+|\/\/+|--+|!)(?:\s|$))/;
@@ -14,13 +14,13 @@ export function secretsInFile(
   errorOf: (problem: string) => Error,
   warn?: (problem: string) => void,
 ): string[] {
-  let bytes: Uint8Array;
+  let text: string;
   try {
-    bytes = readFileSync(path);
+    text = checkedText(readFileSync(path));
   } catch (error) {
-    throw errorOf(`cannot read the file (${(error as NodeJS.ErrnoException).code})`);
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw errorOf(code === undefined ? message : `cannot read the file (${code})`);
   }
-  const { text } = readTextFile(bytes);
   const lines = text.split(/[\r\n]/).flatMap((line) => line.trim() || []);
   const isWord = (line: string): boolean => /^#\S*\w\S*$/.test(line);
   if (lines.length === 1 && isWord(lines[0])) return lines;

@@ -1,9 +1,9 @@
 import * as fs from 'node:fs';
-import { open, readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Members } from '../../api/members.ts';
-import { readTextFile } from '../../base/util/text-file.ts';
+import { decodeText } from '../../base/util/text-file.ts';
 import { CONFIG_FILE, IDENTITY_FILE, LOCK_FILE, PROPOSED_ID_FILE, readServerId } from '../../io/storage/layout.ts';
 import { storageError } from '../../io/storage/storage-error.ts';
 import type { MembershipStore } from '../../server/node/joining/join.ts';
@@ -56,22 +56,15 @@ function checkUnlocked(dataDir: string): Promise<void> {
   );
 }
 
-/** `writeFile` ignores its `flush` option before Node.js 20.10. */
 async function writeDurably(path: string, text: string, modes: FileModes): Promise<void> {
-  const file = await open(path, 'w', await modes.modeOf(path));
-  try {
-    await modes.created(path);
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await writeFile(path, text, { mode: await modes.modeOf(path), flush: true });
+  await modes.created(path);
 }
 
 /** Empty if there is no such file. */
 async function textOf(path: string): Promise<string> {
   try {
-    return readTextFile(await readFile(path)).text;
+    return decodeText(await readFile(path));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
     fail(error as Error);

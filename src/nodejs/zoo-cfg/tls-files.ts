@@ -1,12 +1,12 @@
 import { readFileSync, statSync } from 'node:fs';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { ZabError } from '../../base/model/errors.ts';
+import { passwordIn } from '../../base/util/text-file.ts';
 import { readKeyStore, readTrustStore } from '../../io/tls/key-store.ts';
 import type { StoreSettings, TlsSettings } from '../../operations/zoo-cfg/draft.ts';
 import type { QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { Renewable } from '../../seams/tls.ts';
 import { withAbsolutePaths } from '../disk/absolute-path.ts';
-import { withPasswordIn } from './password-file.ts';
 
 /** The key prefix: for clients, or for TLS between servers. */
 type Prefix = 'ssl' | 'ssl.quorum';
@@ -61,10 +61,8 @@ function nameChecks(
 function openStore<T>(key: string, store: StoreSettings, read: (bytes: Buffer, password: string) => T): T {
   const { location, passwordPath, password = '' } = store;
   if (location === undefined) throw new Error(`${key}.location: must be set`);
-  const file = passwordPath === undefined ? undefined : readAt(`${key}.passwordPath`, passwordPath, (bytes) => bytes);
-  return readAt(`${key}.location`, location, (bytes) =>
-    file === undefined ? read(bytes, password) : withPasswordIn(file, (secret) => read(bytes, secret)),
-  );
+  const secret = passwordPath === undefined ? password : readAt(`${key}.passwordPath`, passwordPath, passwordIn);
+  return readAt(`${key}.location`, location, (bytes) => read(bytes, secret));
 }
 
 /** Prefixes errors with the key and the file name. */

@@ -1,18 +1,17 @@
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { ZabError } from '../../base/model/errors.ts';
-import { readTextFile, type TextFile } from '../../base/util/text-file.ts';
+import { decodeText } from '../../base/util/text-file.ts';
 import { warnIfWeak } from '../../io/auth/secrets.ts';
 import { clientUsersFrom } from '../../operations/zoo-cfg/client-auth.ts';
 import type { ClientAuthSettings, SaslSettings, ZooCfgOptions } from '../../operations/zoo-cfg/draft.ts';
-import { readProperties } from '../../operations/zoo-cfg/properties.ts';
 import { quorumSaslFrom } from '../../operations/zoo-cfg/quorum-sasl.ts';
 import { parseZooCfg } from '../../operations/zoo-cfg/zoo-cfg.ts';
 import { adminTlsFromFiles } from './admin-tls.ts';
 import { loadAuthProviders } from './auth-modules.ts';
 import { fromJaasFile } from './jaas-file.ts';
 import { checkNoMemberIsLost } from './lost-members.ts';
-import { configTextOf } from './properties-file.ts';
+import { propertiesFileOf } from './properties-file.ts';
 import { secretsInFile } from './secret-file.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
@@ -48,27 +47,23 @@ export async function readZooCfgOrDirectory(path: string): Promise<ZooCfgFile> {
     /[^\w/.-]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
-  return { ...(await readZooCfg(path, readTextFile(Buffer.from(`dataDir=${escaped}\n`)))), warnings: [] };
+  return { ...(await readZooCfg(path, Buffer.from(`dataDir=${escaped}\n`))), warnings: [] };
 }
 
 /** Reads the same files for a server that will not be started, so they need not list its members. */
-export async function readZooCfg(path: string, given?: TextFile): Promise<ZooCfgFile> {
-  const file = given ?? (await contentOf(path));
-  if (file === undefined) throw new ZabError('BAD_OPTIONS', `${path}: no such file`);
-  const { text, notes } = configTextOf(file);
-  const dataDir = settingIn(text, 'dataDir');
-  const dynamicFile = settingIn(text, 'dynamicConfigFile');
+export async function readZooCfg(path: string, given?: Uint8Array): Promise<ZooCfgFile> {
+  const bytes = given ?? (await contentOf(path));
+  if (bytes === undefined) throw new ZabError('BAD_OPTIONS', `${path}: no such file`);
+  const { text, properties } = propertiesFileOf(path, bytes);
+  const setting = (name: string): string | undefined => properties.findLast(({ key }) => key === name)?.value;
+  const [dataDir, dynamicFile] = [setting('dataDir'), setting('dynamicConfigFile')];
   const myid = dataDir === undefined ? undefined : await contentOf(`${dataDir}/myid`);
   const dynamic = dynamicFile === undefined ? undefined : await contentOf(dynamicFile);
-  const forms = [
-    encodingWarning('this file', file),
-    encodingWarning('myid', myid),
-    encodingWarning('the dynamic file', dynamic),
-  ];
+  const dynamicText = dynamic && propertiesFileOf(dynamicFile!, dynamic).text;
   try {
     const { options, warnings, autocreate, tls, sasl, auth, admin } = parseZooCfg(text, {
-      myid: myid?.text,
-      dynamicText: dynamic?.text,
+      myid: myid && decodeText(myid),
+      dynamicText,
     });
     if (!autocreate) await mustExist(options);
     const usesTls = !options.standalone && (options.sslQuorum || options.portUnification);
@@ -78,8 +73,7 @@ export async function readZooCfg(path: string, given?: TextFile): Promise<ZooCfg
     const https = options.admin && {
       admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) },
     };
-    const saslOptions =
-      sasl.jaasFile === undefined ? {} : await saslOptionsFrom(sasl.jaasFile, sasl, auth, options, warnings);
+    const saslOptions = sasl.jaasFile === undefined ? {} : await saslOptionsFrom(sasl.jaasFile, sasl, auth, options);
     if (sasl.jaasFile !== undefined && saslOptions.saslUsers === undefined && !sasl.quorum.enableSasl) {
       warnings.push(
         `java.security.auth.login.config: section ${auth.section} is missing, so clients cannot authenticate with SASL`,
@@ -96,12 +90,11 @@ export async function readZooCfg(path: string, given?: TextFile): Promise<ZooCfg
         ...clientSecretFrom(auth, warnings),
         authProviders,
       },
-      warnings: [...forms.flat(), ...notes, ...warnings],
+      warnings,
     };
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
-    // A password or path might have worked in its other reading.
-    const lines = [...error.message.split('\n'), ...notes].map((line) => `${path}: ${line}`);
+    const lines = error.message.split('\n').map((line) => `${path}: ${line}`);
     throw new ZabError('BAD_OPTIONS', lines.join('\n'), undefined, undefined, { cause: error.cause ?? error });
   }
 }
@@ -123,9 +116,8 @@ function saslOptionsFrom(
   { quorum }: SaslSettings,
   auth: ClientAuthSettings,
   options: ZooCfgOptions,
-  warnings: string[],
 ): Promise<SaslOptions> {
-  return fromJaasFile(path, warnings, (jaas) => {
+  return fromJaasFile(path, (jaas) => {
     const saslUsers = clientUsersFrom(jaas, auth);
     if (saslUsers === undefined && options.enforceAuthSchemes?.join() === 'sasl') {
       throw new RangeError(
@@ -137,33 +129,15 @@ function saslOptionsFrom(
   });
 }
 
-/** ZooKeeper reads a byte-order mark as a part of the first key, and cannot read UTF-16 at all. */
-function encodingWarning(name: string, file: TextFile | undefined): string[] {
-  if (file === undefined || file.form === 'plain') return [];
-  return [`${name} is ${file.form}: this server reads it, but ZooKeeper does not. Save it as ASCII`];
-}
-
 /** Undefined if the file does not exist. */
-async function contentOf(path: string): Promise<TextFile | undefined> {
+async function contentOf(path: string): Promise<Uint8Array | undefined> {
   try {
-    return readTextFile(await readFile(path));
+    return await readFile(path);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return undefined;
     const problem = code === 'EISDIR' ? 'EISDIR: expected a configuration file, found a directory' : message;
     throw new ZabError('BAD_OPTIONS', `${path}: ${problem}`, undefined, undefined, { cause: error });
-  }
-}
-
-/**
- * A value that is needed before the whole file is parsed. Errors in the file are reported by the
- * parser.
- */
-function settingIn(text: string, key: string): string | undefined {
-  try {
-    return readProperties(text).findLast((property) => property.key === key)?.value;
-  } catch {
-    return undefined;
   }
 }
 

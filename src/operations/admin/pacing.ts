@@ -1,12 +1,12 @@
 import PQueue from 'p-queue';
-import { afterTurn, monotonicNow } from '../../base/util/host-timers.ts';
+import { monotonicNow, setImmediate } from '../../base/util/host-timers.ts';
 import type { Stepwise } from '../../server/client-port/long-reports.ts';
 import type { PortView } from '../../server/client-port/port-view.ts';
 
 /* Keeps HTTP requests from starving the replica, which shares their thread. */
 
 /** Resolves after this turn of the event loop, so that the replica's I/O comes first. */
-export const nextTurn = (): Promise<void> => new Promise((resolve) => afterTurn(resolve)());
+export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Makes a long report within the time that the clients of the port share. */
 export const inSlices = <T>(report: PortView, steps: Stepwise<T>): Promise<T> =>

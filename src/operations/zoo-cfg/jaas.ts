@@ -115,21 +115,6 @@ export class JaasFile {
     return { username, password };
   }
 
-  /** The names of the options that another decoding of the same file does not have with the same value. */
-  differencesFrom(text: string): string[] {
-    let other: JaasFile;
-    try {
-      other = new JaasFile(text);
-    } catch {
-      return [];
-    }
-    return [...this.#sections].flatMap(([name, { options }]) =>
-      [...options]
-        .filter(([key, value]) => other.#sections.get(name)?.options.get(key) !== value)
-        .map(([key]) => `${key} in section ${name}`),
-    );
-  }
-
   #options(name: string): LoginSection | undefined {
     const section = this.#sections.get(name);
     if (section === undefined) return undefined;

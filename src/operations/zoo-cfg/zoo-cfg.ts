@@ -1,4 +1,5 @@
 import { ZabError } from '../../base/model/errors.ts';
+import { isMisread, NOT_UTF8 } from '../../base/util/text-file.ts';
 import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
 import { readServerId } from '../../io/storage/layout.ts';
 import { MemberLines } from '../../server/membership/member-lines.ts';
@@ -250,9 +251,9 @@ function ownId(myid: string | undefined, found: Diagnostics): number | undefined
   if (myid === undefined) return undefined;
   const id = readServerId(myid);
   if (id !== undefined && id <= MAX_SERVER_ID) return id;
-  found.errors.push(
-    `myid: must be an integer from 0 to ${MAX_SERVER_ID}, not ${JSON.stringify(myid.split(/\r|\n/, 1)[0].slice(0, 80))}`,
-  );
+  const line = myid.split(/\r|\n/, 1)[0].slice(0, 80);
+  const rule = `must be an integer from 0 to ${MAX_SERVER_ID}, not ${JSON.stringify(line)}`;
+  found.errors.push(`myid: ${isMisread(line) ? NOT_UTF8 : rule}`);
   return undefined;
 }
 

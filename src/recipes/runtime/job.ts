@@ -30,7 +30,7 @@ interface JobTerms extends Pick<Owner, 'gaveUp' | 'payer'> {
 }
 
 /** The job that has made the current call. It might have ended. */
-export const currentJob = (): Owner | undefined => jobs.storage?.getStore() as Owner | undefined;
+export const currentJob = (): Owner | undefined => jobs.storage.getStore() as Owner | undefined;
 
 /** Calls `job`, and settles as it does. Rejects with the reason of `limit` if that is aborted first. */
 export async function runJob<T>({ session, limit, gaveUp, payer }: JobTerms, job: () => T): Promise<Awaited<T>> {
@@ -39,14 +39,14 @@ export async function runJob<T>({ session, limit, gaveUp, payer }: JobTerms, job
   const owner: Owner = { drain: internalsOf(session).drain, signal: over.signal, gaveUp, payer };
   jobs.running++;
   try {
-    const result = storage === undefined ? job() : storage.run(owner, job);
+    const result = storage.run(owner, job);
     return await (limit === undefined ? result : until(limit, Promise.resolve(result)));
   } catch (error) {
     throw limit?.aborted ? limit.reason : error;
   } finally {
     over.abort(limit?.reason ?? null);
     // Up to Node.js 22, where it has this property, an enabled storage slows down every promise of the process.
-    if (--jobs.running === 0 && storage !== undefined && 'kResourceStore' in storage) storage.disable();
+    if (--jobs.running === 0 && 'kResourceStore' in storage) storage.disable();
   }
 }
 

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import type { Stat } from '../../base/model/records.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { writeNames } from '../../io/wire/client-replies.ts';
@@ -24,50 +25,27 @@ const hasSameChildren = (a: Stat, b: Stat): boolean =>
  * change. The newest list stays, whatever its size.
  */
 export class ListingCache {
-  /** By slot, the most recently used last. */
-  readonly #listings = new Map<number, Listing>();
+  readonly #bySlot: LRUCache<number, Listing>;
   readonly #tree: ZnodeTree;
-  readonly #share: number;
-  #bytes = 0;
 
   /** `share` is the cache's part of the memory account, in bytes. */
   constructor(tree: ZnodeTree, share: number) {
+    const maxSize = Math.max(1, Math.floor(Math.min(THRESHOLDS.listingCacheBytes, share)));
+    const sizeCalculation = ({ bytes }: Listing): number => Math.min(maxSize, ENTRY_OVERHEAD + bytes.length);
+    this.#bySlot = new LRUCache({ maxSize, sizeCalculation });
     this.#tree = tree;
-    this.#share = share;
-  }
-
-  get #maxBytes(): number {
-    return Math.min(THRESHOLDS.listingCacheBytes, this.#share);
   }
 
   /** Writes the names of the children of the znode in `slot`. */
   write(w: JuteWriter, slot: number, stat: Stat): void {
     if (stat.numChildren < THRESHOLDS.cachedListingChildren) return writeNames(w, this.#tree.table.childNames(slot));
-    const cached = this.#take(slot);
+    const cached = this.#bySlot.get(slot);
     if (cached !== undefined && hasSameChildren(cached.stat, stat)) {
       w.reserve(cached.bytes.length + TRAILER_BYTES);
-      w.raw(cached.bytes);
-      return this.#put(slot, cached);
+      return w.raw(cached.bytes);
     }
     const from = w.pos;
     writeNames(w, this.#tree.table.childNames(slot));
-    this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
-  }
-
-  #take(slot: number): Listing | undefined {
-    const listing = this.#listings.get(slot);
-    if (listing === undefined) return undefined;
-    this.#listings.delete(slot);
-    this.#bytes -= ENTRY_OVERHEAD + listing.bytes.length;
-    return listing;
-  }
-
-  #put(slot: number, listing: Listing): void {
-    this.#listings.set(slot, listing);
-    this.#bytes += ENTRY_OVERHEAD + listing.bytes.length;
-    for (const oldest of this.#listings.keys()) {
-      if (this.#bytes <= this.#maxBytes || oldest === slot) return;
-      this.#take(oldest);
-    }
+    this.#bySlot.set(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
   }
 }

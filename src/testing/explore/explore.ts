@@ -1,6 +1,8 @@
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { asError } from '../../base/util/assert.ts';
 import { setErrorName } from '../../base/util/error-name.ts';
-import { saveText } from '../../base/util/host-files.ts';
 import {
   boolean,
   callback,
@@ -40,8 +42,7 @@ export interface ExploreOptions extends RunOptions {
    */
   readonly print?: ((line: string) => void) | undefined;
   /**
-   * The directory for the HTML page that replays a failing run; false for no page. Pages are written only on Node.js
-   * 20.16 or later.
+   * The directory for the HTML page that replays a failing run; false for no page.
    *
    * @default a new temporary directory
    */
@@ -176,7 +177,12 @@ async function investigate(result: ObservedRun, options: ExploreOptions): Promis
 /** Writes the page of a failing run. Returns what to print. */
 async function savePlayer(result: RunResult, options: ExploreOptions): Promise<string> {
   try {
-    return `step by step: ${saveText(options.player || undefined, `seed-${result.seed}.html`, await playerOf(result, options))}`;
+    const page = await playerOf(result, options);
+    const directory = options.player || mkdtempSync(join(tmpdir(), 'zab-ensemble-'));
+    const path = join(directory, `seed-${result.seed}.html`);
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(path, page);
+    return `step by step: ${path}`;
   } catch (error) {
     return `the replay page could not be written: ${asError(error).message}`;
   }

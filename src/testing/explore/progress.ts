@@ -3,18 +3,9 @@ import { monotonicNow } from '../../base/util/host-timers.ts';
 /** The least real time between two lines of progress, in ms. */
 export const PROGRESS_PERIOD = 2000;
 
-const host = globalThis as unknown as {
-  /** A browser has none. */
-  readonly process?: {
-    readonly env: { readonly FORCE_TTY?: string };
-    readonly stderr?: { readonly isTTY?: boolean; write(text: string): unknown };
-  };
-};
-
 /** Writes a line for a person who is watching. Vitest's workers have no terminal, but learn of it from `FORCE_TTY`. */
 function writeToTerminal(line: string): void {
-  const stderr = host.process?.stderr;
-  if (stderr?.isTTY || host.process?.env.FORCE_TTY) stderr?.write(`${line}\n`);
+  if (process.stderr.isTTY || process.env.FORCE_TTY) process.stderr.write(`${line}\n`);
 }
 
 /** Shows on a terminal how far an exploration has come, because one of a fleet can take minutes. */

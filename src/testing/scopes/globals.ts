@@ -1,5 +1,6 @@
+import crypto from 'node:crypto';
+import { performance } from 'node:perf_hooks';
 import type { Chance } from '../time/chance.ts';
-import type { Builtins } from './builtins.ts';
 import type { Patches } from './patches.ts';
 import type { Scope } from './scope.ts';
 import { waitingImmediates } from './timers.ts';
@@ -8,7 +9,7 @@ import { waitingImmediates } from './timers.ts';
  * Replaces the globals that tell the time or return random numbers. They behave as before wherever `current` returns
  * undefined.
  */
-export function patchGlobals(patches: Patches, builtins: Builtins, current: () => Scope | undefined): void {
+export function patchGlobals(patches: Patches, current: () => Scope | undefined): void {
   const simulate = (owner: object, key: string, value: (scope: Scope, args: unknown[]) => unknown): void =>
     patches.intercept(owner, key, (original, args) => {
       const scope = current();
@@ -23,13 +24,12 @@ export function patchGlobals(patches: Patches, builtins: Builtins, current: () =
   patches.replace(Date.prototype, 'constructor', () => Date);
   simulate(Date, 'now', ({ clock }) => clock.wall());
   // A test environment can have a `performance` or a `crypto` of its own.
-  for (const owner of [globalThis.performance, builtins.perfHooks.performance])
-    simulate(owner, 'now', ({ uptime }) => uptime);
-  simulate(builtins.process, 'uptime', ({ uptime }) => uptime / 1000);
-  simulate(builtins.process, 'hrtime', ({ uptime }, [since]) => hrtime(uptime, since as number[] | undefined));
-  simulate(builtins.process.hrtime, 'bigint', ({ uptime }) => BigInt(Math.round(uptime * 1e6)));
+  for (const owner of [globalThis.performance, performance]) simulate(owner, 'now', ({ uptime }) => uptime);
+  simulate(process, 'uptime', ({ uptime }) => uptime / 1000);
+  simulate(process, 'hrtime', ({ uptime }, [since]) => hrtime(uptime, since as number[] | undefined));
+  simulate(process.hrtime, 'bigint', ({ uptime }) => BigInt(Math.round(uptime * 1e6)));
   simulate(Math, 'random', ({ random }) => (random.below(2 ** 21) * 2 ** 32 + random.below(2 ** 32)) / 2 ** 53);
-  for (const owner of [globalThis.crypto ?? {}, builtins.crypto.webcrypto, builtins.crypto])
+  for (const owner of [globalThis.crypto ?? {}, crypto.webcrypto, crypto])
     simulate(owner, 'randomUUID', ({ random }) => uuid(random));
 }
 

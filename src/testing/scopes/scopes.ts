@@ -2,14 +2,11 @@ import { ZabError } from '../../base/model/errors.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
-import { warnOnce } from '../warn-once.ts';
 import { Scope, type ScopeKind } from './scope.ts';
 import { sharedTracker } from './tracker.ts';
 
-const NEEDS = 'Node.js 20.16 or later';
-
 /** Restores the host after a simulation that was never closed. */
-const abandoned = new FinalizationRegistry<object>((user) => sharedTracker()?.release(user));
+const abandoned = new FinalizationRegistry<object>((user) => sharedTracker().release(user));
 
 /** The scopes of one simulation. Tracking slows promises, so it starts with the first scope. */
 export class Scopes {
@@ -23,17 +20,14 @@ export class Scopes {
   #state: 'idle' | 'tracking' | 'closed' = 'idle';
 
   constructor(kernel: Kernel, chance: Chance, simulatesGlobals: boolean) {
-    const refuse = (why: string): never => {
+    if (simulatesGlobals && this.#tracker.hasFakeTimers()) {
+      const why = "the test runner's fake timers would get the timers of the simulated processes; turn them off";
       throw new ZabError('BAD_OPTIONS', `option simulateGlobals: ${why}`);
-    };
-    const tracker = this.#tracker;
-    if (simulatesGlobals && tracker === null) refuse(`requires ${NEEDS}`);
-    if (simulatesGlobals && tracker?.hasFakeTimers())
-      refuse("the test runner's fake timers would get the timers of the simulated processes; turn them off");
+    }
     this.#kernel = kernel;
     this.#chance = chance;
     this.#simulatesGlobals = simulatesGlobals;
-    if (tracker !== null) kernel.outside = (fn) => tracker.run(undefined, fn);
+    kernel.outside = (fn) => this.#tracker.run(undefined, fn);
     // From now on, a module that stores `Date.now` in a variable gets the replacement.
     if (simulatesGlobals) this.#track();
   }
@@ -51,25 +45,24 @@ export class Scopes {
 
   /** Runs code of the test. `machine` has the simulation's own clock. */
   scenario<T>(machine: Machine, fn: () => T): T {
-    return this.#tracker?.isInScope() ? fn() : this.#run('scenario', machine, fn);
+    return this.#tracker.isInScope() ? fn() : this.#run('scenario', machine, fn);
   }
 
   close(): void {
     this.#state = 'closed';
     for (const scope of this.#scopes.values()) scope.end();
-    this.#tracker?.release(this.#user);
+    this.#tracker.release(this.#user);
   }
 
   #track(): void {
     this.#state = 'tracking';
-    this.#tracker?.acquire(this.#user, this.#simulatesGlobals);
+    this.#tracker.acquire(this.#user, this.#simulatesGlobals);
     abandoned.register(this, this.#user);
   }
 
   #run<T>(kind: ScopeKind, machine: Machine, fn: () => T): T {
     const tracker = this.#tracker;
-    if (tracker === null) warnOnce(`the simulator reports real timers and real I/O only on ${NEEDS}`);
-    if (tracker === null || this.#state === 'closed') return fn();
+    if (this.#state === 'closed') return fn();
     if (this.#state === 'idle') this.#track();
     let scope = this.#scopes.get(machine);
     if (scope === undefined) {

@@ -1,8 +1,11 @@
+import asyncHooks, { type AsyncHook, AsyncLocalStorage, AsyncResource, createHook } from 'node:async_hooks';
+import { syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
+import { runInThisContext } from 'node:vm';
 import { ZabError } from '../../base/model/errors.ts';
 import { keptStorages } from '../../base/util/detached.ts';
-import { afterTurn } from '../../base/util/host-timers.ts';
+import { setImmediate } from '../../base/util/host-timers.ts';
 import { simulatedHost } from '../../seams/system-clock.ts';
-import { type AsyncHook, type AsyncStorage, type Builtins, loadBuiltins } from './builtins.ts';
 import { patchGlobals } from './globals.ts';
 import { Patches } from './patches.ts';
 import { callSite, hasCallback, isJob, REAL_IO } from './real-waits.ts';
@@ -16,8 +19,7 @@ const CONSOLE_METHODS = ['log', 'info', 'debug', 'warn', 'error', 'trace', 'dir'
  * for all simulations. It changes nothing in the host while none of them uses it.
  */
 export class Tracker {
-  readonly #builtins: Builtins;
-  readonly #storage: AsyncStorage;
+  readonly #storage = new AsyncLocalStorage<Scope | undefined>();
   readonly #creations: AsyncHook;
   readonly #callbacks: AsyncHook;
   /** The report for each job that might be running in the thread pool, by async id. */
@@ -29,15 +31,12 @@ export class Tracker {
   /** How many timers of Node.js were created in scopes. */
   #timeouts = 0;
 
-  constructor(builtins: Builtins) {
-    const { AsyncLocalStorage, createHook } = builtins.asyncHooks;
-    this.#builtins = builtins;
-    this.#storage = new AsyncLocalStorage();
+  constructor() {
     this.#creations = createHook({ init: this.#created });
     this.#callbacks = createHook({ before: (id) => this.#jobs.get(id)?.() });
   }
 
-  readonly #current = (): Scope | undefined => this.#storage.getStore() as Scope | undefined;
+  readonly #current = (): Scope | undefined => this.#storage.getStore();
 
   isInScope(): boolean {
     return this.#current() !== undefined;
@@ -59,31 +58,31 @@ export class Tracker {
     const outside = (call: () => unknown): unknown => this.run(undefined, call);
     for (const name of CONSOLE_METHODS) this.#patches.intercept(console, name, outside);
     this.#patches.intercept(Error, 'prepareStackTrace', outside);
-    this.#patches.intercept(this.#builtins.net.Socket.prototype, 'write', this.#writeToSocket);
-    this.#patches.intercept(this.#builtins.mainProcess, 'emit', this.#emitOnProcess);
-    this.#patches.intercept(this.#builtins.process, 'exit', this.#exit);
-    for (const name of ['on', 'once', 'addListener'])
-      this.#patches.intercept(this.#builtins.process, name, this.#listen);
+    this.#patches.intercept(Socket.prototype, 'write', this.#writeToSocket);
+    // Under Jest, `process` is a copy of the object on which Node.js emits events.
+    this.#patches.intercept(runInThisContext('process'), 'emit', this.#emitOnProcess);
+    this.#patches.intercept(process, 'exit', this.#exit);
+    for (const name of ['on', 'once', 'addListener']) this.#patches.intercept(process, name, this.#listen);
     for (const name of ['setTimeout', 'setInterval']) this.#patches.intercept(globalThis, name, this.#setTimer);
     if (!simulatesGlobals) return;
     this.#hasPatchedGlobals = true;
-    patchGlobals(this.#patches, this.#builtins, () => {
+    patchGlobals(this.#patches, () => {
       const scope = this.#current();
       return scope?.kind === 'simulated' ? scope : undefined;
     });
-    this.#builtins.module.syncBuiltinESMExports();
+    syncBuiltinESMExports();
   }
 
   release(user: object): void {
     if (!this.#users.delete(user) || this.#users.size > 0) return;
     this.#patches.restore();
-    if (this.#hasPatchedGlobals) this.#builtins.module.syncBuiltinESMExports();
+    if (this.#hasPatchedGlobals) syncBuiltinESMExports();
     this.#hasPatchedGlobals = false;
     // The microtasks of the last event can still set timers, which must not become real ones.
-    this.run(undefined, this.#stopAfterTurn);
+    this.run(undefined, () => setImmediate(this.#stop));
   }
 
-  readonly #stopAfterTurn = afterTurn(() => {
+  readonly #stop = (): void => {
     if (this.#users.size > 0) return;
     this.#isTracking = false;
     this.#creations.disable();
@@ -92,7 +91,7 @@ export class Tracker {
     this.#jobs.clear();
     simulatedHost.current = undefined;
     keptStorages.delete(this.#storage);
-  });
+  };
 
   /** Whether the global `setTimeout` creates no timer of Node.js. */
   hasFakeTimers(): boolean {
@@ -100,7 +99,7 @@ export class Tracker {
     const init = (_: number, type: string): void => {
       if (type === 'Timeout') isFake = false;
     };
-    const hook = this.#builtins.asyncHooks.createHook({ init }).enable();
+    const hook = createHook({ init }).enable();
     this.run(undefined, () => clearTimeout(setTimeout(() => {})));
     hook.disable();
     return isFake;
@@ -110,7 +109,6 @@ export class Tracker {
     if (type === 'PROMISE') return;
     const scope = this.#current();
     if (scope === undefined) return;
-    const { AsyncLocalStorage } = this.#builtins.asyncHooks;
     const io = REAL_IO.get(type);
     if (type === 'Timeout') this.#timeouts++;
     if (scope.kind === 'simulated' && type === 'Timeout') {
@@ -132,8 +130,8 @@ export class Tracker {
   };
 
   #isOfAddon(type: string, resource: object): boolean {
-    const { AsyncResource, asyncWrapProviders } = this.#builtins.asyncHooks;
-    const isOfNode = type === 'TickObject' || type === 'Immediate' || type in asyncWrapProviders;
+    const nativeTypes: object = Reflect.get(asyncHooks, 'asyncWrapProviders');
+    const isOfNode = type === 'TickObject' || type === 'Immediate' || type in nativeTypes;
     return !isOfNode && !(resource instanceof AsyncResource);
   }
 
@@ -188,7 +186,7 @@ export class Tracker {
   readonly #writeToSocket = (write: () => unknown, _args: unknown[], socket: unknown): unknown => {
     const scope = this.#current();
     if (scope === undefined) return write();
-    const { stdout, stderr } = this.#builtins.process;
+    const { stdout, stderr } = process;
     if (socket !== stdout && socket !== stderr) {
       const site = callSite(this.#writeToSocket);
       this.run(undefined, () => scope.reportIo('network I/O', site));
@@ -197,13 +195,9 @@ export class Tracker {
   };
 }
 
-const shared: { tracker?: Tracker | null } = {};
+const shared: { tracker?: Tracker } = {};
 
-/** Null if the host cannot track async contexts. */
-export function sharedTracker(): Tracker | null {
-  if (shared.tracker === undefined) {
-    const builtins = loadBuiltins();
-    shared.tracker = builtins && new Tracker(builtins);
-  }
+export function sharedTracker(): Tracker {
+  shared.tracker ??= new Tracker();
   return shared.tracker;
 }

@@ -1,4 +1,4 @@
-import { afterTurn } from '../../base/util/host-timers.ts';
+import { setImmediate } from '../../base/util/host-timers.ts';
 import { Heap } from '../../io/async/heap.ts';
 import type { ApplicationListener } from '../journal/listener.ts';
 import type { Owner } from './owner.ts';
@@ -43,7 +43,7 @@ export class Kernel {
   #closed = false;
   readonly #maxEvents: number;
   /** Waits until the microtasks caused by an event have run. */
-  readonly #next = afterTurn(() => this.#turn());
+  readonly #next = (): void => void setImmediate(this.#turn);
 
   /** @param maxEvents a longer run ends as a failure */
   constructor(trace: Trace, maxEvents: number) {
@@ -181,7 +181,7 @@ export class Kernel {
 
   /** Rejects in a later turn, because a caller that retries forever would otherwise block the host. */
   #refuse(error: Error): Promise<never> {
-    return new Promise((_, reject) => this.outside(afterTurn(() => reject(error))));
+    return new Promise((_, reject) => this.outside(() => setImmediate(reject, error)));
   }
 
   #wake(): void {
@@ -190,14 +190,14 @@ export class Kernel {
     this.outside(this.#next);
   }
 
-  #turn(): void {
+  readonly #turn = (): void => {
     if (this.#waiting === 0 || this.failure !== null || this.#closed) {
       this.#running = false;
       return;
     }
     this.#step();
     this.#next();
-  }
+  };
 
   #step(): void {
     let event = this.#heap.pop();

@@ -32,7 +32,6 @@ beforeAll(() => {
 });
 
 const packageOf = (specifier: string): string => specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
-const PORTABLE = ['@noble/hashes', 'croner', 'eventemitter3', 'long', 'p-queue', 'snappyjs'];
 
 const files = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' });
 
@@ -255,26 +254,6 @@ test('recipes of both module systems share a session', () => {
   expect(node('two-copies.mjs')).toBe('done\n');
 });
 
-test('the testing entry point imports no Node built-in, directly or transitively', () => {
-  const dist = join(installed, 'dist');
-  for (const entry of ['testing/index.js', 'testing/index.cjs']) {
-    const seen = new Set<string>();
-    const visit = (path: string): void => {
-      if (seen.has(path)) return;
-      seen.add(path);
-      const text = readFileSync(path, 'utf8');
-      // The ES build writes double quotes, the CommonJS one single ones.
-      for (const [, es, cjs] of text.matchAll(/^(?:\} from |import [^"\n]*)"([^"\n]+)"|\brequire\('([^'\n]+)'\)/gm)) {
-        const name = es ?? cjs;
-        if (name.startsWith('.')) visit(join(path, '..', name));
-        else expect(PORTABLE, `${path} imports ${name}`).toContain(packageOf(name));
-      }
-    };
-    visit(join(dist, entry));
-    expect(seen.size).toBeGreaterThan(1);
-  }
-});
-
 // A whole life: a fault, a crash, a session that expires, and a broken rule with its report.
 const simulation = (load: string): string => `${load}
 async function main() {
@@ -402,9 +381,7 @@ test('the mock timers of node:test can be enabled before the package is loaded',
     'mocked.mjs': underFakeTimers(enable + IMPORTS),
     'mocked.cjs': underFakeTimers(withRequire(enable) + REQUIRES),
   });
-  // Not on the tested Node.js, which can be older than 20.16.
-  for (const file of ['mocked.mjs', 'mocked.cjs'])
-    expect(run(directory, process.execPath, file)).toMatch(/ pass 1\n. fail 0\n/);
+  for (const file of ['mocked.mjs', 'mocked.cjs']) expect(run(directory, NODE, file)).toMatch(/ pass 1\n. fail 0\n/);
 });
 
 /** Jest gives a test its own globals and a copy of `process`. */

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Session } from '../../../src/api/session.ts';
 import { epochOf } from '../../../src/base/model/zxid.ts';
-import type { Remains as DiskRemains } from '../../../src/testing/disk/disk.ts';
-import type { CrashMoment } from '../../../src/testing/disk/disk-faults.ts';
+import type { CrashMoment, Remains as DiskRemains } from '../../../src/testing/disk/disk-faults.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import type { Simulator } from '../../../src/testing/simulator.ts';
 import { some } from '../../support/thorough.ts';

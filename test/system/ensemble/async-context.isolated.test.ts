@@ -182,14 +182,19 @@ test('the system clock calls back in no context', async () => {
 test('a request that loads the package leaves no context behind', async () => {
   vi.resetModules();
   // The module must be evaluated within the request, whatever the loader does.
-  const { getBuiltinModule } = process;
-  const spy = vi.spyOn(process, 'getBuiltinModule').mockImplementation((name: string) => {
-    request.enterWith('loader');
-    return getBuiltinModule(name);
+  const loaded = vi.fn(() => request.enterWith('loader'));
+  vi.doMock('node:async_hooks', async (original) => {
+    const hooks = await original<typeof import('node:async_hooks')>();
+    return {
+      get AsyncResource() {
+        if (loaded.mock.calls.length === 0) loaded();
+        return hooks.AsyncResource;
+      },
+    };
   });
   const { detached } = await import('../../../src/base/util/detached.ts');
-  expect(spy).toHaveBeenCalled();
-  spy.mockRestore();
+  vi.doUnmock('node:async_hooks');
+  expect(loaded).toHaveBeenCalled();
   expect(request.run('caller', () => detached(() => request.getStore()))).toBeUndefined();
 });
 

@@ -19,7 +19,7 @@ function file(name: string, content: string | Uint8Array): string {
 }
 
 const secretFile = file('secret', `${secret}\n${other}\n`);
-const otherFile = file('other', Buffer.from(`\ufeff${other}\r\n`, 'utf16le'));
+const otherFile = file('other', Buffer.from(`\ufeff${other}\r\n`));
 let first: string;
 let second: string;
 let open: string;

@@ -17,7 +17,8 @@ const state = () => [node.tree.nodeCount, node.tree.exists('/t'), node.tree.exis
 it.each<[string, string | Uint8Array]>([
   ['it is empty', ''],
   ['not valid JSON', good.slice(0, -20)],
-  ['not valid UTF-8', Buffer.from(withLast({ data: 'é' }), 'latin1')],
+  ['not UTF-8 text', Buffer.from(withLast({ data: 'é' }), 'latin1')],
+  ['not UTF-8 text', Buffer.from(withLast({ data: 'e' }), 'utf16le')],
   ['not an export', '[]'],
   ['more than 32 levels of nesting (line 2)', `{"znodes":\n${'['.repeat(100_000)}`],
   ['values (line 1)', `{"znodes":[${'{},'.repeat(100_000)}{}]}`],
@@ -61,11 +62,11 @@ it.each<[string, string | Uint8Array]>([
   expect(state()).toEqual(before);
 });
 
-it.each(['utf8', 'utf16le'] as const)('reads %s with a byte-order mark and CRLF', async (encoding) => {
+it('reads a file with a byte-order mark and CRLF', async () => {
   const text = JSON.stringify(JSON.parse(exportOf('/e', [{ path: '/e', data: 'é' }])), null, 2).replaceAll(
     '\n',
     '\r\n',
   );
-  await run('import', fileWith(Buffer.from(`\ufeff${text}`, encoding)), address, `/${encoding}`);
-  expect(node.tree.getData(`/${encoding}`)?.text()).toBe('é');
+  await run('import', fileWith(Buffer.from(`\ufeff${text}`)), address, '/marked');
+  expect(node.tree.getData('/marked')?.text()).toBe('é');
 });

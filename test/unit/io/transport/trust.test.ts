@@ -150,8 +150,8 @@ const CASES: [what: string, trust: TlsOptions, peer: Identity, refusal?: RegExp]
   ['a revoked peer, even if it is pinned', revocation, leaf, /revoked/i],
   ['a revoked peer that is pinned without its issuer', { ...revocation, ca: [company.cert, leaf.cert] }, leaf, ANY],
   [
-    'a peer of a CA in UTF-16',
-    { ca: Buffer.from(`\ufeff${issuing.cert}`, 'utf16le') },
+    'a peer of a CA with a byte-order mark',
+    { ca: Buffer.from(`\ufeff${issuing.cert}`) },
     { key: `\ufeff${leaf.key}`, cert: ` ${leaf.cert}` },
   ],
 ];

@@ -143,15 +143,6 @@ test.each([
   });
 });
 
-test('a file in UTF-16 is written again as ZooKeeper reads it', async () => {
-  const file = join(folder, 'zoo.cfg');
-  const dynamic = join(folder, 'members');
-  writeFileSync(dynamic, 'server.1=a:1:2\n');
-  writeFileSync(file, `\ufeff# \u0142\r\ndataDir=${folder}\r\ndynamicConfigFile=${dynamic}\r\n`, 'utf16le');
-  await keepMembers(file, version('3'), [member(1)]);
-  expect(readFileSync(file, 'latin1')).toBe(`# \\u0142\ndataDir=${folder}\ndynamicConfigFile=${dynamic}.3\n`);
-});
-
 test('members go beside the configuration if the working directory no longer has the dynamic file', async () => {
   const file = join(folder, 'zoo.cfg');
   writeFileSync(file, 'dynamicConfigFile=conf/members');

@@ -1,10 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
-import { configFromZooCfg, createEnsembleNode } from '../../../../src/index.ts';
+import { describe, expect, test } from 'vitest';
+import { createEnsembleNode } from '../../../../src/index.ts';
 import { parseZooCfg } from '../../../../src/operations/zoo-cfg/zoo-cfg.ts';
-import { temporaryDirectory } from '../../../support/directories.ts';
 
 /*
  * What ZooKeeper 3.8.0 makes of files of the kinds that people have, from its source and from trying them. Where a
@@ -70,50 +67,4 @@ test('server lines with a secure client port', () => {
   const third = read('second-client-part', '3');
   expect([third.options.clientPort, third.options.secureClientPort]).toEqual([undefined, 2281]);
   expect([second.warnings, third.warnings]).toEqual([[], []]);
-});
-
-describe('files as Windows saves them', () => {
-  let folder: string;
-  beforeEach(() => {
-    folder = temporaryDirectory('cfg');
-  });
-
-  const swapped = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
-  const forms: [string, (text: string) => Buffer, string | null][] = [
-    ['a byte-order mark', (text) => Buffer.from(`\ufeff${text}`, 'utf8'), 'UTF-8 with a byte-order mark'],
-    ['PowerShell’s UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le'), 'UTF-16'],
-    ['UTF-16BE', (text) => swapped(`\ufeff${text}`), 'UTF-16'],
-    ['UTF-16 without a BOM', (text) => Buffer.from(text, 'utf16le'), 'UTF-16'],
-    ['UTF-16BE without a BOM', (text) => swapped(text), 'UTF-16'],
-    ['CRLF line endings', (text) => Buffer.from(text, 'latin1'), null],
-  ];
-
-  test.each(forms)('%s', async (_, encoded, form) => {
-    const write = async (name: string, text: string): Promise<string> => {
-      await writeFile(join(folder, name), encoded(text.replaceAll('\n', '\r\n')));
-      return join(folder, name);
-    };
-    await write('myid', '2\n');
-    const dynamic = await write('members', 'server.1=a:1:2;2181\nserver.2=b:1:2;2182\nserver.3=c:1:2;2183\n');
-    const path = await write(
-      'zoo.cfg',
-      `tickTime=1234\ndataDir=${folder}\nautopurge.purgeInterval=1\ndynamicConfigFile=${dynamic}\n`,
-    );
-    const { options, warnings } = await configFromZooCfg(path);
-    expect(options).toMatchObject({
-      id: 2,
-      tickTime: 1234,
-      dataDir: folder,
-      clientPort: 2182,
-      servers: [{ id: 1 }, { id: 2 }, { id: 3 }],
-    });
-    const warning = (name: string): string =>
-      `${name} is ${form}: this server reads it, but ZooKeeper does not. Save it as ASCII`;
-    expect(warnings).toEqual(form === null ? [] : ['this file', 'myid', 'the dynamic file'].map(warning));
-
-    // The data directory reads its id in the same way.
-    const node = createEnsembleNode({ id: 2, standalone: true, servers: [options.servers[1]], dataDir: folder });
-    await node.start();
-    await node.stop();
-  });
 });

@@ -107,7 +107,6 @@ test.each<[string, (text: string) => Buffer]>([
   ['a byte-order mark before each block', (text) => Buffer.from(text.replaceAll('-----BEGIN', '\ufeff$&'))],
   ['CRLF', (text) => Buffer.from(text.replaceAll('\n', '\r\n'))],
   ['CR', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
-  ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['indentation and blank lines', (text) => Buffer.from(text.replaceAll('\n', ' \n\n  '))],
   ['no newlines', (text) => Buffer.from(text.replaceAll('\n', ''))],
 ])('PEM with %s', (_, save) => {

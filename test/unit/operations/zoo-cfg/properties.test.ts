@@ -1,10 +1,7 @@
 import { expect, test } from 'vitest';
 import { readProperties } from '../../../../src/operations/zoo-cfg/properties.ts';
 
-/*
- * What Java's `Properties.load` makes of the same text; 20,000 random texts were compared with it when this was
- * written.
- */
+/* The expected values are what Java's `Properties.load` makes of the same text. */
 
 const pairs = (text: string): [string, string][] => readProperties(text).map(({ key, value }) => [key, value]);
 
@@ -68,7 +65,6 @@ test.each<[string, string, [string, string][]]>([
   ['a continued line', 'a=1,\\\n   2,\\\r\n\t3', [['a', '1,2,3']]],
   ['a continuation that looks like a comment', 'a=1\\\n#2', [['a', '1#2']]],
   ['a comment is not continued', '# a\\\nb=1', [['b', '1']]],
-  ['an empty line that is continued', '\\\n# a\n\\\n b=1', [['b', '1']]],
   [
     'an escaped backslash at the end joins nothing',
     'a=1\\\\\nb=2',
@@ -102,4 +98,9 @@ test('knows the line of each key', () => {
 
 test.each(['a=\\u12', 'a=\\uxyzw', '\\u=1'])('%j is rejected, as in Java', (text) => {
   expect(() => readProperties(`\n${text}`)).toThrow('line 2: \\u must be followed by four hexadecimal digits');
+});
+
+test('a bad escape is found after a comment and a value that have none', () => {
+  const text = '# C:\\users\na=C:\\\\users\\u00e9\nb=C:\\users';
+  expect(() => readProperties(text)).toThrow(/^line 3: \\u must be followed by four hexadecimal digits$/);
 });

@@ -34,14 +34,6 @@ test('reads the dynamic file', async () => {
   expect(options.servers.map(({ role }) => role)).toEqual(['participant', 'observer', 'participant']);
 });
 
-test('reads bytes as Java does, in ISO 8859-1', async () => {
-  const path = await file(
-    'zoo.cfg',
-    Uint8Array.from('dataDir=/d\u00e9p\u00f4t\n', (letter) => letter.charCodeAt(0)),
-  );
-  expect((await configFromZooCfg(path)).options.dataDir).toBe('/d\u00e9p\u00f4t');
-});
-
 test('names the file in each line of an error', async () => {
   const path = await file('zoo.cfg', `dataDir=${folder}\ntickTime=x\n${SERVERS}`);
   await expect(configFromZooCfg(path)).rejects.toMatchObject({

@@ -7,7 +7,7 @@ async function fakeLoop() {
   vi.resetModules();
   vi.doMock('../../../../src/base/util/host-timers.ts', async (original) => ({
     ...(await original<object>()),
-    afterTurn: (fn: () => void) => () => immediates.push(fn),
+    setImmediate: (fn: () => void) => immediates.push(fn),
   }));
   const clock = (await import('../../../../src/seams/system-clock.ts')).systemClock();
   vi.doUnmock('../../../../src/base/util/host-timers.ts');

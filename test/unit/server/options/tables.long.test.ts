@@ -4,7 +4,6 @@ import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
 import { freePorts, loopbackServers } from '../../../../examples/support/ports.ts';
-import { emitHostWarning } from '../../../../src/base/util/host-warning.ts';
 import { renewable, string } from '../../../../src/base/validation/rules.ts';
 import {
   configFromZooCfg,
@@ -198,14 +197,6 @@ describe('an unknown option', () => {
       unknown('superdigest', 'superDigest'),
     ]);
     expect(logged).toEqual(warnings);
-  });
-
-  test('goes to the console of a host without process warnings', () => {
-    const shown = vi.spyOn(console, 'warn').mockImplementation(() => {});
-    vi.stubGlobal('process', undefined);
-    emitHostWarning('text');
-    vi.unstubAllGlobals();
-    expect(shown.mock.calls).toEqual([['ZabWarning: text']]);
   });
 
   test("of TLS still reaches Node, and Node's own cause no warning", async () => {
