@@ -64,6 +64,8 @@ class Tokens {
     this.#start = BETWEEN.lastIndex;
     TOKEN.lastIndex = this.#start;
     const match = TOKEN.exec(this.#text);
+    if (this.#text[this.#start] === '#')
+      this.fail('# does not begin a comment: use //, or put the value in double quotes');
     if (match === null)
       this.fail('a value with characters other than letters, digits and . - _ must be in double quotes');
     this.#end = TOKEN.lastIndex;

@@ -43,7 +43,7 @@ test.each<[what: string, text: string, message: string]>([
   [
     'a comment as in zoo.cfg',
     '# users\nServer { };',
-    'line 1: a value with characters other than letters, digits and . - _ must be in double quotes',
+    'line 1: # does not begin a comment: use //, or put the value in double quotes',
   ],
   ['single quotes', `Server {\n${MODULE}\nuser_a='x'; };`, 'line 3: a value with characters other'],
   ['a line break in quotes', `Server { ${MODULE} user_a="x\ny"; };`, 'line 1: a value with characters other'],
