@@ -6,12 +6,15 @@ export const NOT_UTF8 = 'is not UTF-8 text: save the file as UTF-8';
 /** The text of a file in UTF-8, without its byte-order mark. Invalid bytes become U+FFFD. */
 export const decodeText = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-/** Whether decoded text was in another encoding. UTF-16 can be valid UTF-8, but it has zeros. */
+/** UTF-16 can be valid UTF-8, but it has zeros. */
+export const isText = (bytes: Uint8Array): boolean => isUtf8(bytes) && !bytes.includes(0);
+
+/** Whether a part of a decoded file shows signs of another encoding. */
 export const isMisread = (text: string): boolean => /[\0\ufffd]/.test(text);
 
 /** The text of a file that must be in UTF-8 throughout. Throws a RangeError for any other. */
 export function checkedText(bytes: Uint8Array): string {
-  if (!isUtf8(bytes) || bytes.includes(0)) throw new RangeError(`it ${NOT_UTF8}`);
+  if (!isText(bytes)) throw new RangeError(`it ${NOT_UTF8}`);
   return decodeText(bytes);
 }
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { ZabError } from '../../base/model/errors.ts';
-import { decodeText, isMisread, NOT_UTF8 } from '../../base/util/text-file.ts';
+import { decodeText, isMisread, isText, NOT_UTF8 } from '../../base/util/text-file.ts';
 import { escapedText, type Property, readProperties } from '../../operations/zoo-cfg/properties.ts';
 
 /** The text of a configuration file, and its settings. */
@@ -17,7 +17,7 @@ export function propertiesFileOf(path: string, bytes: Uint8Array): PropertiesFil
   const text = decodeText(bytes);
   try {
     const properties = readProperties(text);
-    checkEncoding(properties);
+    if (!isText(bytes)) checkEncoding(properties);
     checkPaths(properties, readProperties(Buffer.from(text).toString('latin1')));
     return { text, properties };
   } catch (cause) {
@@ -31,7 +31,7 @@ function checkEncoding(properties: readonly Property[]): void {
   if (misread.length === 0) return;
   const directory = misread.find(({ key }) => key === 'dataDir' || key === 'dataLogDir');
   const advice = directory ? `, and check that ${directory.key} then names the directory that has the data` : '';
-  throw new RangeError(`line ${misread[0].line} ${NOT_UTF8}${advice}`);
+  throw new RangeError(`line ${misread[0].line} ${NOT_UTF8}, or in ASCII with \\uXXXX escapes${advice}`);
 }
 
 /**
@@ -40,10 +40,17 @@ function checkEncoding(properties: readonly Property[]): void {
  */
 function checkPaths(typed: readonly Property[], asLatin1: readonly Property[]): void {
   for (const [index, { key, value, line }] of typed.entries()) {
-    const former = asLatin1[index]?.value ?? value;
-    if (former === value || !existsSync(former)) continue;
-    const problem = `line ${line}: ${key} is ${value}, but ${former} exists, which is its name in ISO 8859-1`;
+    const read = asLatin1[index]?.value ?? value;
+    if (read === value) continue;
+    // The last byte of a letter such as `à` is a no-break space in ISO 8859-1, which only ZooKeeper keeps.
+    const former = [read, `${read}\xa0/`].find((path) => isInUse(path, value));
+    if (former === undefined) continue;
+    const problem = `line ${line}: ${key} is ${value}, but ${former} is in use, which is its name in ISO 8859-1`;
     const kept = escapedText(former.replaceAll('\\', '\\\\'));
-    throw new RangeError(`${problem}. Write ${key}=${kept} to go on using that, or else move or delete it`);
+    throw new RangeError(`${problem}. Write ${key}=${kept} to keep it, or move it to ${value}`);
   }
 }
+
+/** Data under the former name always counts, because the last server to use that name had no other. */
+const isInUse = (former: string, typed: string): boolean =>
+  existsSync(`${former}/version-2`) || (existsSync(former) && !existsSync(typed));

@@ -208,7 +208,7 @@ function applyServers(draft: ConfigDraft, members: MemberLines, myid: string | u
   const servers = members.specs();
   const voters = servers.filter(({ role }) => role !== 'observer').length;
   found.errors.push(...members.problems());
-  const own = ownId(myid, found);
+  const own = ownId(myid, draft, found);
   options.standalone = standaloneEnabled === true && servers.length <= 1;
   if (servers.length === 0) {
     if (!standaloneEnabled) found.errors.push('standaloneEnabled=false: requires server lines');
@@ -247,13 +247,13 @@ function dropQuorumTls(options: ConfigDraft['options'], found: Diagnostics): voi
 }
 
 /** The server id in `myid`; undefined if the file does not exist or is not valid. */
-function ownId(myid: string | undefined, found: Diagnostics): number | undefined {
+function ownId(myid: string | undefined, { options }: ConfigDraft, found: Diagnostics): number | undefined {
   if (myid === undefined) return undefined;
   const id = readServerId(myid);
   if (id !== undefined && id <= MAX_SERVER_ID) return id;
   const line = myid.split(/\r|\n/, 1)[0].slice(0, 80);
   const rule = `must be an integer from 0 to ${MAX_SERVER_ID}, not ${JSON.stringify(line)}`;
-  found.errors.push(`myid: ${isMisread(line) ? NOT_UTF8 : rule}`);
+  found.errors.push(isMisread(line) ? `${options.dataDir}/myid ${NOT_UTF8}` : `myid: ${rule}`);
   return undefined;
 }
 

@@ -150,7 +150,7 @@ function resultOf(value: unknown): unknown {
   if (typeof value === 'object' && value !== null && 'result' in value && Object.keys(value).length === 1)
     return value.result;
   throw new Error(
-    `it returned ${show(value)} instead of { result } or nothing. It can write only through its first argument`,
+    `it returned ${show(value)} instead of { result } without other keys, or nothing. It can write only through its first argument`,
   );
 }
 

@@ -88,7 +88,9 @@ describe.each(Object.entries({ ...WIDE, 'Latin-1': latin1 }))(
     test('in zoo.cfg, by each of its readers', async () => {
       const path = file('zoo.cfg', encode(`# a comment\ndataDir=${folder}\nssl.keyStore.password=süß\n`));
       const refusal = await refusalOf(path);
-      expect(refusal.replace(/line \d/, 'line N')).toBe(`${path}: line N ${NOT_UTF8}`);
+      expect(refusal.replace(/line \d/, 'line N')).toBe(
+        `${path}: line N ${NOT_UTF8}, or in ASCII with \\uXXXX escapes`,
+      );
       await expect(findDirectories(path)).rejects.toThrow(refusal);
       await expect(keepMembers(path, 3n, [])).rejects.toThrow(refusal);
     });
@@ -96,11 +98,11 @@ describe.each(Object.entries({ ...WIDE, 'Latin-1': latin1 }))(
     test('in the files that zoo.cfg names', async () => {
       const naming = (line: string) => refusalOf(file('zoo.cfg', `dataDir=${folder}\n${line}\n`));
       const dynamic = file('members', encode('server.1=é:1:2\n'));
-      expect(await naming(`dynamicConfigFile=${dynamic}`)).toBe(`${dynamic}: line 1 ${NOT_UTF8}`);
+      expect(await naming(`dynamicConfigFile=${dynamic}`)).toContain(`${dynamic}: line 1 ${NOT_UTF8}`);
       const login = file('jaas.conf', encode(jaas('süß')));
       expect(await naming(`java.security.auth.login.config=${login}`)).toContain(`${login}: it ${NOT_UTF8}`);
       const secret = file('secret', encode('süß\n'));
-      expect(await naming(`clientSecretFile=${secret}`)).toContain(`clientSecretFile: it ${NOT_UTF8}`);
+      expect(await naming(`clientSecretFile=${secret}`)).toContain(`clientSecretFile: ${secret} ${NOT_UTF8}`);
       const tls = `secureClientPort=2281\nssl.keyStore.location=${login}\nssl.keyStore.passwordPath=${secret}`;
       expect(await naming(tls)).toContain(`${secret}: it ${NOT_UTF8}`);
     });
@@ -117,10 +119,14 @@ describe.each(Object.entries(WIDE))('%s is refused', (name, encode) => {
   test('in myid, with and without a zoo.cfg', async () => {
     file('myid', encode('2\r\n'));
     const path = file('zoo.cfg', `dataDir=${folder}\nserver.1=a:1:2\nserver.2=b:1:2\n`);
-    expect(await refusalOf(path)).toBe(`${path}: myid: ${NOT_UTF8}`);
+    expect(await refusalOf(path)).toBe(`${path}: ${folder}/myid ${NOT_UTF8}`);
     const servers = [{ id: 2, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
     const node = createEnsembleNode({ id: 2, standalone: true, servers, dataDir: folder, logger() {} });
     await expect(node.start()).rejects.toThrow(`${folder}/myid ${NOT_UTF8}`);
+  });
+
+  test('in a password that has only ASCII', () => {
+    expect(() => passwordIn(encode('plain\n'))).toThrow(NOT_UTF8);
   });
 
   test('in a script, once', async () => {
@@ -135,6 +141,11 @@ describe.each(Object.entries(WIDE))('%s is refused', (name, encode) => {
       expect(() => tlsOf(values)).toThrow(`${path}: the PEM file ${NOT_UTF8}`);
     });
   }
+});
+
+test('a replacement character that was typed is no sign of another encoding', async () => {
+  const { options } = await configFromZooCfg(file('zoo.cfg', `dataDir=${folder}/\ufffd\n`));
+  expect(options.dataDir).toBe(`${folder}/\ufffd`);
 });
 
 test('a Latin-1 path is refused with the advice to check its directory', async () => {
@@ -152,7 +163,7 @@ describe.each(['dataDir', 'dataLogDir'])('a %s under the ISO 8859-1 reading of i
       for (const name of names) mkdirSync(`${folder}/${name}/version-2`, { recursive: true });
       const path = configWith(`${key}=${folder}/été`);
       const refusal = await refusalOf(path);
-      expect(refusal).toContain(`${path}: line 3: ${key} is ${folder}/été, but ${folder}/Ã©tÃ© exists`);
+      expect(refusal).toContain(`${path}: line 3: ${key} is ${folder}/été, but ${folder}/Ã©tÃ© is in use`);
       await expect(findDirectories(path)).rejects.toThrow(refusal);
 
       configWith(/Write (\S+) to/.exec(refusal)![1]);
@@ -160,6 +171,17 @@ describe.each(['dataDir', 'dataLogDir'])('a %s under the ISO 8859-1 reading of i
       expect((await findDirectories(path))[key]).toBe(join(folder, 'Ã©tÃ©'));
     },
   );
+
+  test('keeps the no-break space at its end', async () => {
+    mkdirSync(`${folder}/voilÃ\xa0/version-2`, { recursive: true });
+    const path = configWith(/Write (\S+) to/.exec(await refusalOf(configWith(`${key}=${folder}/voilà`)))![1]);
+    expect((await findDirectories(path))[key]).toBe(join(folder, 'voilÃ\xa0'));
+  });
+
+  test('does not count if it is empty and the typed one exists', async () => {
+    for (const name of ['Ã©tÃ©', 'été/version-2']) mkdirSync(`${folder}/${name}`, { recursive: true });
+    expect((await configFromZooCfg(configWith(`${key}=${folder}/été`))).options[key]).toBe(`${folder}/été`);
+  });
 
   test('does not concern a name with escapes', async () => {
     mkdirSync(`${folder}/Ã©tÃ©/version-2`, { recursive: true });

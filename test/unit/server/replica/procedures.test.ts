@@ -78,12 +78,12 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
   [
     'returns null',
     returner(null),
-    'it returned null instead of { result } or nothing. It can write only through its first argument',
+    'it returned null instead of { result } without other keys, or nothing. It can write only through its first argument',
   ],
   [
     'returns a string',
     returner('done'),
-    'it returned "done" instead of { result } or nothing. It can write only through its first argument',
+    'it returned "done" instead of { result } without other keys, or nothing. It can write only through its first argument',
   ],
   ['returns operations', returner([{ type: 'delete', path: '/a' }]), /can write only through its first argument$/],
   ['returns more than a result', returner({ operations: [], result: 1 }), /can write only through its first argument$/],
