@@ -44,7 +44,9 @@ const procedures: Record<string, Procedure> = {
     tx.set(from, String(Math.max(0, before - amount)));
     tx.set(to, String(balanceIn(tx, to) + before - balanceIn(tx, from)));
     tx.create(`${LOG}/${number}`, id);
-    for (const old of numbersIn(tx)!.slice(0, -KEPT)) tx.delete(`${LOG}/${old}`);
+    // Any wrong count leaves the log too long.
+    const [oldest, ...others] = numbersIn(tx)!;
+    if (others.length === KEPT) tx.delete(`${LOG}/${oldest}`);
     if (fault === 'throws') throw new Error('not today');
     if (fault === 'refuses') tx.refuse('NOT_TODAY');
     try {
