@@ -1,24 +1,35 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { dim } from '../../examples/support/print.ts';
 import type { Result, Row, Settings } from './report.ts';
 import { spread } from './stats.ts';
 
-/* A row with this build and with an earlier one, in turns. */
+/*
+ * A row with this build and with an earlier one, in turns. Only a new process can load the earlier build, so a row must
+ * run the library in a `Child`, or in a process with `buildOptions`.
+ */
 
 const dataUrl = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
 
-/** Options of Node with which a process gets the build in `folder` as `zab-ensemble`, with its recipes. */
+/** Options of Node with which a process gets the build in `folder` as `zab-ensemble`. */
 function optionsFor(folder: string): string[] {
   const build = pathToFileURL(join(resolve(folder), 'dist', 'index.js'));
   if (!existsSync(build)) throw new Error(`${folder} has no build of the package: run "npm ci && npm run build" there`);
-  const urls = { 'zab-ensemble': build, 'zab-ensemble/recipes': new URL('recipes/index.js', build) };
+  const urls = {
+    'zab-ensemble': build,
+    'zab-ensemble/recipes': new URL('recipes/index.js', build),
+    'zab-ensemble/testing': new URL('testing/index.js', build),
+  };
   const hook = `const urls = ${JSON.stringify(urls)};
     export const resolve = (name, context, next) =>
       Object.hasOwn(urls, name) ? { url: urls[name], format: 'module', shortCircuit: true } : next(name, context);`;
   return ['--import', dataUrl(`import { register } from 'node:module'; register(${JSON.stringify(dataUrl(hook))});`)];
 }
+
+/** The options with which a process without this one's loader gets the build whose turn it is. */
+export const buildOptions = (): string[] =>
+  process.execArgv.filter((option) => option.startsWith('data:')).map((url) => `--import=${url}`);
 
 /** The same result of this build and of the earlier one. */
 type Pair = readonly [present: Result, earlier: Result];
@@ -29,7 +40,8 @@ type Pair = readonly [present: Result, earlier: Result];
  */
 export async function compare(row: Row, given: Settings, folder: string, roundCount: number): Promise<void> {
   const settings = { ...given, isAlone: true };
-  const options = optionsFor(folder);
+  // Both builds are loaded through the hook, because it takes time too.
+  const options = [fileURLToPath(new URL('../..', import.meta.url)), folder].map(optionsFor);
   const { turns } = row;
   const rounds: Pair[][][] = [];
   for (let round = 0; round < roundCount; round++) {
@@ -47,19 +59,19 @@ export async function compare(row: Row, given: Settings, folder: string, roundCo
  */
 async function both<T>(
   round: number,
-  options: readonly string[],
+  options: readonly string[][],
   measure: (build: number) => Promise<T>,
 ): Promise<T[]> {
   const results: T[] = [];
   for (const build of round % 2 === 0 ? [0, 1] : [1, 0])
-    results[build] = await withOptions(build === 0 ? [] : options, () => measure(build));
+    results[build] = await withOptions(options[build], () => measure(build));
   return results;
 }
 
 /** The pairs of each result. */
 async function inShortTurns(
   round: number,
-  options: readonly string[],
+  options: readonly string[][],
   builds: readonly AsyncGenerator<Result, void>[],
 ): Promise<Pair[][]> {
   const pairs = new Map<string, Pair[]>();

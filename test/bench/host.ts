@@ -5,6 +5,7 @@ import { freePortRanges } from '../../examples/support/ports.ts';
 import { sendRequests } from '../support/busy-application.mjs';
 import { temporaryDirectory } from '../support/directories.ts';
 import { InstanceProcess } from '../unit/operations/fleet/instance-process.ts';
+import { buildOptions } from './earlier.ts';
 import { hundredths, type Result, type Row, tenths } from './report.ts';
 import { spread } from './stats.ts';
 
@@ -34,8 +35,7 @@ const RATIOS: readonly (readonly [what: string, scenario: Scenario, target?: num
 /** What the first of some applications uses. Each has a replica with its options, or none without them. */
 async function measure(scenario: Scenario, replicas: readonly (object | undefined)[]): Promise<Usage> {
   const { work, requests = 0, heapLimit } = scenario;
-  // Of this process's options, only the hook of --against is passed on.
-  const flags = process.execArgv.filter((flag) => flag.startsWith('data:')).map((url) => `--import=${url}`);
+  const flags = buildOptions();
   if (heapLimit !== undefined) flags.push(`--max-old-space-size=${heapLimit}`);
   const all = replicas.map((given) => {
     const options = given && { ...given, dataDir: temporaryDirectory('host') };

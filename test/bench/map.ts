@@ -1,6 +1,4 @@
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
 import { runChild } from '../support/children.ts';
 import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import type { MapFigures } from './map-process.ts';
@@ -8,10 +6,13 @@ import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
 import { WARM } from './warm-up.ts';
 
+const PROGRAM = fileURLToPath(new URL('map-process.ts', import.meta.url));
+
 /** Runs in a fresh process, so that one size does not affect the heap or the optimised code of the next. */
-async function measure(program: string, folder: string, keys: number, source: string): Promise<MapFigures> {
+async function measure(folder: string, keys: number, source: string): Promise<MapFigures> {
   const dataDir = temporaryDirectory('data', { parent: folder });
-  const { stdout } = await runChild(process.execPath, ['--expose-gc', program, dataDir, `${keys}`, source]);
+  const args = [...process.execArgv, '--expose-gc', PROGRAM, dataDir, `${keys}`, source];
+  const { stdout } = await runChild(process.execPath, args);
   return JSON.parse(stdout) as MapFigures;
 }
 
@@ -45,14 +46,11 @@ export const map: Row = {
   run: async ({ folder, quick }) => {
     const root = temporaryDirectory('map', { parent: folder });
     try {
-      const outfile = join(root, 'map.mjs');
-      const entryPoints = [fileURLToPath(new URL('./map-process.ts', import.meta.url))];
-      await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile });
       const results: Result[] = [];
       for (const source of ['node', 'session']) {
         for (const keys of [100, 10_000, 100_000]) {
           const runs: MapFigures[] = [];
-          for (let run = 0; run < (quick ? 1 : 3); run++) runs.push(await measure(outfile, root, keys, source));
+          for (let run = 0; run < (quick ? 1 : 3); run++) runs.push(await measure(root, keys, source));
           results.push(...resultsOf(keys, source, runs));
         }
       }

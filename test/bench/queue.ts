@@ -1,99 +1,32 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { connect, createEnsembleNode, type Session } from 'zab-ensemble';
-import { Queue, text } from 'zab-ensemble/recipes';
-import { freePorts } from '../../examples/support/ports.ts';
+import { RpcChild } from '../support/children.ts';
 import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
+import type { QueueHandlers } from './queue-process.ts';
 import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
-import { WARM, warmUp } from './warm-up.ts';
-
-const BATCH = 1000;
-
-/** The CPU time of each run, in ms per operation, by operation. */
-type Costs = Map<string, number[]>;
+import { WARM } from './warm-up.ts';
 
 export const queue: Row = {
   name: 'queue',
   warmth: WARM,
   how:
-    'CPU time per operation of a Queue, by the number of its elements. One server with file storage and a client over loopback run in this process, and both count. ' +
+    'CPU time per operation of a Queue, by the number of its elements. One server with file storage and a client over loopback run in one process, and both count. ' +
     'The first take of a session lists the queue, and is shown apart.',
   run: async ({ folder, quick }) => {
     const dataDir = temporaryDirectory('bench-queue', { parent: folder });
-    const [clientPort, quorumPort, electionPort] = await freePorts(3);
-    const servers = [{ id: 1, host: '127.0.0.1', quorumPort, electionPort }];
-    const node = createEnsembleNode({ id: 1, servers, dataDir, clientPort, clientHost: '127.0.0.1' });
+    const child = new RpcChild<QueueHandlers>('queue', new URL('queue-process.ts', import.meta.url));
     try {
-      await node.start();
-      await using session = await connect(`127.0.0.1:${clientPort}`, { timeout: 40_000 });
-      let round = 0;
-      await warmUp(() => measure(session, `/warm-${round++}`, 1000, true));
-      const all: (readonly [size: number, costs: Costs])[] = [];
-      for (const size of quick ? [1000, 10_000] : [1000, 10_000, 100_000])
-        all.push([size, await measure(session, `/${size}`, size, quick)]);
-      return [...all[0][1]].flatMap(([what, smallest]) =>
-        all.map(([size, costs]): Result => {
-          const value = spread(costs.get(what)!);
+      const sizes = quick ? [1000, 10_000] : [1000, 10_000, 100_000];
+      const all = await child.call('costs', { dataDir, sizes, quick });
+      return Object.entries(all[0]).flatMap(([what, smallest]) =>
+        sizes.map((size, i): Result => {
+          const value = spread(all[i][what]);
           const note = `${(value.median / spread(smallest).median).toFixed(1)} times that of 1,000`;
           return { what: `${what}, ${whole(size)}`, unit: 'ms', value, show: hundredths, note };
         }),
       );
     } finally {
-      await node.stop();
+      await child.kill();
       removeDirectory(dataDir);
     }
   },
 };
-
-async function measure(session: Session, path: string, size: number, quick: boolean): Promise<Costs> {
-  const costs: Costs = new Map();
-  const [runs, count] = quick ? [1, 100] : [5, 300];
-  const once = async (what: string, operations: number, work: () => Promise<unknown>): Promise<void> => {
-    const before = process.cpuUsage();
-    await work();
-    const { user, system } = process.cpuUsage(before);
-    costs.set(what, [...(costs.get(what) ?? []), (user + system) / 1000 / operations]);
-  };
-  const repeated = (what: string, step: (i: number) => Promise<unknown>): Promise<void> =>
-    once(what, count, async () => {
-      for (let i = 0; i < count; i++) await step(i);
-    });
-  const priority = (i: number): number => 50 + (i % 3) * 50;
-
-  // Dead letters, as setAside() leaves them.
-  await session.createPath(`${path}/set-aside`);
-  for (let i = 0; i < size; i += BATCH) {
-    const create = {
-      type: 'create',
-      path: `${path}/set-aside/entry-100-`,
-      data: 'x',
-      mode: 'persistentSequential',
-    } as const;
-    await session.multi(Array(BATCH).fill(create));
-  }
-  const open = new Queue(session, path, { codec: text });
-  const full = new Queue(session, path, { codec: text, limit: size });
-  await once('restore, per element', size, () => open.restore());
-  await once('first take', 1, async () => (await open.take()).release());
-  for (let run = 0; run < runs; run++) {
-    await repeated('put', (i) => open.put('x', { priority: priority(i) }));
-    await repeated('take and done', () => open.run(() => {}));
-    await repeated('take and release', async () => (await open.take()).release());
-    await repeated('counts', () => open.counts());
-    await repeated('put, take and done when full', () => Promise.all([full.put('x'), open.run(() => {})]));
-    await once('put, take and done once a second', 1, async () => {
-      await sleep(1000);
-      await open.put('x', { priority: priority(run) });
-      await open.run(() => {});
-    });
-  }
-
-  const later = new Queue(session, `${path}-delayed`, { codec: text });
-  for (let i = 0; i < size; i += BATCH) await later.putAll(Array(BATCH).fill('x'), { delay: 86_400_000 });
-  await later.tryTake();
-  const waiting = later.take();
-  for (let run = 0; run < runs; run++) await once('a second idle on delayed elements', 1, () => sleep(1000));
-  await later.put('x');
-  await (await waiting).done();
-  return costs;
-}

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { ask, modeOf } from '../compatibility/interop/apache.ts';
 import { RunningChild } from '../support/children.ts';
 import { eventually } from '../support/waiting.ts';
+import { buildOptions } from './earlier.ts';
 
 const PROGRAM = fileURLToPath(new URL('solo-program.mjs', import.meta.url));
 
@@ -23,7 +24,7 @@ export class SoloReplica {
   /** Resolves when it serves. */
   async start(): Promise<void> {
     const data = join(this.dir, 'data');
-    const child = new RunningChild(process.execPath, [PROGRAM, data, String(this.clientPort)], {
+    const child = new RunningChild(process.execPath, [...buildOptions(), PROGRAM, data, String(this.clientPort)], {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     this.#process = child;

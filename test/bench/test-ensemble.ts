@@ -1,4 +1,5 @@
 import { runChildSync } from '../support/children.ts';
+import { buildOptions } from './earlier.ts';
 import { type Result, type Row, tenths } from './report.ts';
 import { spread } from './stats.ts';
 
@@ -27,8 +28,8 @@ export const testEnsemble: Row = {
   how: 'A new process imports zab-ensemble/testing, and starts and closes three test ensembles of three nodes in turn.',
   run: async ({ quick }) => {
     const cwd = new URL('../..', import.meta.url);
-    const measure = (): number[] =>
-      JSON.parse(runChildSync(process.execPath, ['--input-type=module', '-e', PROGRAM], { cwd }).stdout);
+    const args = [...buildOptions(), '--input-type=module', '-e', PROGRAM];
+    const measure = (): number[] => JSON.parse(runChildSync(process.execPath, args, { cwd }).stdout);
     const runs = Array.from({ length: quick ? 1 : 15 }, measure);
     return STEPS.map(
       (what, step): Result => ({
