@@ -46,6 +46,7 @@ export class Drain {
   readonly #started = new AbortController();
   readonly #overdue = new AbortController();
   readonly #jobs = new Running();
+  readonly #all = new Running();
   readonly #writes = new Running();
   #isSealed = false;
   #parent: Drain | undefined;
@@ -62,7 +63,7 @@ export class Drain {
 
   /** The number of jobs, holds and loops that have not ended. */
   get size(): number {
-    return this.#jobs.count;
+    return this.#all.count;
   }
 
   /** The drain of the node. That of a kept session follows it. */
@@ -70,9 +71,22 @@ export class Drain {
     return this.#parent?.root ?? this;
   }
 
-  /** Registers a job. Call the returned function once, when it has ended. */
+  /** Registers a hold or a loop. Call the returned function once, when it has ended. */
   enter(): () => void {
-    return this.#jobs.enter();
+    return this.#all.enter();
+  }
+
+  /** Like {@link enter}, for a delivery or a scheduled run, which a shutdown by default gives more time. */
+  enterJob(): () => void {
+    const ends = [this.root.#jobs.enter(), this.enter()];
+    return () => {
+      for (const end of ends) end();
+    };
+  }
+
+  /** Resolves when no job is running. */
+  jobsEnded(): Promise<void> {
+    return this.#jobs.none();
   }
 
   /** Like {@link enter}, for a write that takes several requests. Undefined if the write comes too late. */
@@ -81,14 +95,14 @@ export class Drain {
     return this.#isSealed ? undefined : this.#writes.enter();
   }
 
-  /** Aborts the signal, and resolves when no job is running. */
+  /** Aborts the signal, and resolves when all jobs, holds and loops have ended. */
   start(reason: unknown): Promise<void> {
-    return this.#jobs.none(() => this.#started.abort(reason));
+    return this.#all.none(() => this.#started.abort(reason));
   }
 
   /** Like {@link start}, when the time for jobs is up. */
   interrupt(): Promise<void> {
-    return this.#jobs.none(() => this.#overdue.abort(this.signal.reason));
+    return this.#all.none(() => this.#overdue.abort(this.signal.reason));
   }
 
   /** Accepts no further write, and resolves when none is running. */

@@ -19,7 +19,7 @@ import { registerFence } from '../runtime/fence.ts';
 import { runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
-import { delayShutdown, overdueSignal } from '../runtime/shutdown.ts';
+import { acceptJob, overdueSignal } from '../runtime/shutdown.ts';
 import type { Claim } from './claim.ts';
 import { QUEUE_USAGES } from './usages.ts';
 
@@ -130,7 +130,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       this.#interruption = overdue?.reason;
       this.#doubt.abort(overdue?.reason);
     });
-    const finished = delayShutdown(context.session);
+    const finished = acceptJob(session);
     const end = (): void => {
       stopListening();
       stopWaiting();

@@ -296,7 +296,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
    * element is retried after a backoff, and dead-lettered after its last attempt. The same applies if the handler has
    * accessed the delivery's `signal` and returns after that was aborted.
    *
-   * A shutdown lets the running handlers finish. One that it interrupts at its timeout does not use up an attempt.
+   * A shutdown lets the running handlers finish. One that it interrupts gets its attempt back, unless `attempts` is 1.
    */
   async work(handler: (delivery: Delivery<T>, attempt: number) => unknown, options?: WorkOptions): Promise<void> {
     const host: WorkerHost<T> = {

@@ -32,7 +32,7 @@ import { QUEUE_USAGES } from './usages.ts';
  * An attempt is counted in the ensemble before the handler starts, normally by the claim (taker.ts). If only failures
  * were counted, an element whose handler crashes the process would never use up its attempts, and would crash one worker
  * after another. An attempt that a shutdown interrupts, or that is refused for space, is refunded within bounds
- * (runtime/refunds.ts, shortage.ts).
+ * (runtime/refunds.ts, shortage.ts), unless the job may have only one.
  *
  * Two kinds of element get special treatment. A *suspect* has one attempt left, and its previous one ended without a
  * result, so it might have caused a crash (`#schedule`). A *parked* element has failed but is too large to move, and
@@ -45,7 +45,11 @@ export interface WorkOptions {
   readonly signal?: AbortSignal | undefined;
   /** How many handlers run at a time. @default 1 */
   readonly concurrency?: number | undefined;
-  /** The number of attempts, from 1 to 100, after which an element is dead-lettered. @default 5 */
+  /**
+   * The number of attempts, from 1 to 100, after which an element is dead-lettered. With 1, a job never starts twice.
+   *
+   * @default 5
+   */
   readonly attempts?: number | undefined;
   /**
    * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1. If it throws, returns no valid delay
@@ -85,8 +89,7 @@ export interface WorkerHost<T> {
 }
 
 const NO_RESULT =
-  'the last attempt ended without a result: its process crashed, its session ended, or it released the element';
-const INTERRUPTED = `${NO_RESULT}, or a shutdown interrupted it after ${MAX_REFUNDS} attempts had been given back`;
+  'the last attempt ended without a result: a shutdown interrupted it, its process crashed, its session ended, or it released the element';
 
 /** The least wait after a claim or a move was refused for space, in ms. */
 const LEAST_WAIT = 1000;
@@ -214,17 +217,14 @@ export class Worker<T> {
       // Decode first: a worker that can decode the element might allow it more attempts.
       const decoded = this.#host.decode(claim);
       if ('leaving' in decoded) return await awaitRecord(claim.context.session, decoded.leaving, stop);
-      if (claim.attempts >= this.#attempts) {
-        const why = claim.refunds < MAX_REFUNDS ? NO_RESULT : INTERRUPTED;
-        return await this.#move(claim, this.#host.deadLetter(claim, failure(claim.attempts, why)), stop);
-      }
+      if (claim.attempts >= this.#attempts)
+        return await this.#move(claim, this.#host.deadLetter(claim, failure(claim.attempts, NO_RESULT)), stop);
       const delay = this.#shortage.holdBack(claim);
       if (delay !== undefined) return await this.#move(claim, claim.delay(delay, claim.attempts), stop);
       if (!claim.isPrepaid || !mayHoldNow(claim.context.session))
         await awaitOutcome(claim, stop, (signal) => prepare(claim, signal));
       if (claim.isLost) throw claim.lost.reason;
-      if (overdueSignal(claim.context.session)?.aborted)
-        return await awaitRecord(claim.context.session, claim.giveBack(), stop);
+      if (stop.aborted) return await awaitRecord(claim.context.session, claim.giveBack(), stop);
       claim.isPrepaid = false;
       await this.#attempt(claim, new ElementDelivery(claim, decoded.value, this.#host.setAside, stop));
     } catch (error) {
@@ -255,8 +255,9 @@ export class Worker<T> {
     // their slots, and one claim refills them all.
     claim.context.clock.defer(() => this.#starting.delete(claim) && this.#wake());
     let refunding: Promise<void> | undefined;
+    const isRefundable = this.#attempts > 1 && claim.refunds < MAX_REFUNDS;
     const refund = (): Promise<void> =>
-      (refunding ??= claim.refunds < MAX_REFUNDS ? delivery.ifHeld(() => refundAttempt(claim)) : Promise.resolve());
+      (refunding ??= isRefundable ? delivery.ifHeld(() => refundAttempt(claim)) : Promise.resolve());
     try {
       await this.#call(claim, delivery, attempt, refund);
       this.#vacate(claim);
@@ -291,7 +292,7 @@ export class Worker<T> {
 
   async #retry(claim: Claim, delivery: ElementDelivery<T>, attempt: number, error: unknown): Promise<void> {
     const { session, clock } = claim.context;
-    const isRefused = isDueToSpace(error);
+    const isRefused = this.#attempts > 1 && isDueToSpace(error);
     if (attempt >= this.#attempts && !isRefused)
       return delivery.handOn(() => this.#host.deadLetter(claim, failure(attempt, error, storedStackOf(error, clock))));
     const delay = await delayAfter({ session, clock, path: this.#host.path }, this.#backoff, attempt, error);

@@ -8,7 +8,7 @@ import { delayAfter, type Retries } from '../runtime/attempts.ts';
 import { isDueToShutdown } from '../runtime/job.ts';
 import { delayAfterRefusal, isDueToSpace, MAX_REFUNDS } from '../runtime/refunds.ts';
 import { isUnknown } from '../runtime/retry.ts';
-import { overdueSignal } from '../runtime/shutdown.ts';
+import { acceptJob, overdueSignal } from '../runtime/shutdown.ts';
 import { storedStackOf } from '../runtime/stacks.ts';
 import { warn } from '../runtime/warnings.ts';
 import { type AttemptTerms, attemptJob, type Ending, termOfJobs } from './attempt.ts';
@@ -146,10 +146,12 @@ export class Runner {
     // The record of an overdue job cannot wait for its end, because the session is about to close.
     const overdue = overdueSignal(this.#session);
     const stop = onAbort(overdue, () => void record({ status: 'interrupted', error: overdue?.reason }).catch(() => {}));
+    const finished = acceptJob(this.#session);
     const ending = await attemptJob(host, this.#session, this.#termOfJobs, new Date(open.due), open.attempts);
     stop();
     let isHandled = false;
     await this.#await(record(ending)).finally(() => {
+      finished();
       if (ending.status === 'failed') isHandled = host.failed(ending.error, new Date(open.due), open.attempts);
     });
     if (ending.status === 'failed' && awaitsSpace(open, ending.error)) return;

@@ -14,16 +14,18 @@ import type { LocalSession } from './sessions/session.ts';
 import type { Sessions } from './sessions/sessions.ts';
 
 const USAGE: Usage = { call: 'shutdown', takes: WAIT_OPTIONS, checks: 'wait' };
+/** The timeout without the option, in ms. Running jobs extend it. */
 const DEFAULT_TIMEOUT = 5000;
+/** How long jobs can then run, in ms. It fits into the 30 s that Kubernetes and ECS allow by default. */
+const JOBS_TIMEOUT = 25_000;
+/** The time for the locks and loops that end with the last job, in ms. */
+const AFTER_JOBS = 1000;
 /** The time that is reserved for the steps after the recipes, in ms: the larger of these, up to a quarter of all. */
 const RESERVE = 1000;
 const RESERVE_PER_JOB = 5;
 
 /** The steps that abandon the application's work if they time out. */
 const [JOBS, WRITES] = ['waiting for jobs and locks', 'waiting for writes'];
-
-/** This step can time out only after the one for jobs has, which is reported. */
-const INTERRUPTING = 'interrupting jobs';
 
 /** The parts of a node that its shutdown uses. */
 export interface ShutdownHost {
@@ -56,7 +58,7 @@ export class Shutdown {
 
   /** Rejects only for invalid options. */
   async run(options: { readonly timeout?: number } | undefined): Promise<void> {
-    const { timeout = DEFAULT_TIMEOUT, signal } = checkOptions<WaitOptions>(USAGE, options);
+    const { timeout, signal } = checkOptions<WaitOptions>(USAGE, options);
     if (signal !== undefined) throw badArgument('a shutdown cannot be cancelled: bound it with timeout');
     // An abort listener can call this again before the sequence has returned its promise.
     if (this.#done === null && this.#host.sessions.drain.signal.aborted) await null;
@@ -79,21 +81,26 @@ export class Shutdown {
     this.#ended.abort();
   }
 
-  async #sequence(timeout: number): Promise<void> {
+  async #sequence(given: number | undefined): Promise<void> {
     const host = this.#host;
     const { clock } = this.#options;
-    const end = clock.now() + timeout;
+    const [start, timeout] = [clock.now(), given ?? DEFAULT_TIMEOUT];
     const reserve = Math.min(timeout / 4, Math.max(RESERVE, RESERVE_PER_JOB * host.sessions.drain.size));
-    let planned = end - reserve;
-    // A step keeps its share of the reserve if a blocked event loop has delayed its start. Otherwise the burst of
-    // aborting many jobs would leave no time to commit what became of them.
-    const after = (share: number): number => Math.max((planned += share * reserve), clock.now() + share * reserve);
     const reason = new ShutdownError();
     const ended = this.#ended.signal;
     if (!ended.aborted) for (const service of host.services) service.shutdownBegun?.();
     const drained = host.sessions.drain.start(reason);
+    let end = start + timeout;
+    if (given === undefined) {
+      await this.#step(null, start + JOBS_TIMEOUT - AFTER_JOBS, () => host.sessions.drain.jobsEnded(), ended);
+      end = Math.max(end, clock.now() + AFTER_JOBS + reserve);
+    }
+    let planned = end - reserve;
+    // A step keeps its share of the reserve if a blocked event loop has delayed its start. Otherwise the burst of
+    // aborting many jobs would leave no time to commit what became of them.
+    const after = (share: number): number => Math.max((planned += share * reserve), clock.now() + share * reserve);
     await this.#step(JOBS, end - reserve, () => drained, ended);
-    await this.#step(INTERRUPTING, after(0.2), () => this.interrupt(), ended);
+    await this.#step(null, after(0.2), () => this.interrupt(), ended);
     await this.#step(WRITES, after(0.1), () => host.sessions.drain.seal(), ended);
     host.endKeptSession(reason);
     const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
@@ -121,8 +128,8 @@ export class Shutdown {
     return hasEphemerals || session.hasPendingWrites ? closed : awaitCleanup(session, closed);
   }
 
-  /** Waits for `step` until the time `deadline`, or until `skip` aborts. */
-  async #step(name: string, deadline: number, step: ShutdownStep, skip?: AbortSignal): Promise<void> {
+  /** Waits for `step` until the time `deadline`, or until `skip` aborts. One without a name is not reported. */
+  async #step(name: string | null, deadline: number, step: ShutdownStep, skip?: AbortSignal): Promise<void> {
     if (skip?.aborted) return;
     const { clock, logger, id } = this.#options;
     const over = new AbortController();
@@ -132,7 +139,7 @@ export class Shutdown {
     try {
       await until(skip, until(over.signal, step(over.signal)));
     } catch (error) {
-      if (name === INTERRUPTING) return;
+      if (name === null) return;
       const isLoss = logger === silent && (name === JOBS || name === WRITES);
       if (over.signal.aborted && isLoss) this.#host.alarm?.(`the shutdown timed out while ${name}, and abandons them`);
       else if (over.signal.aborted) logger('warn', `the shutdown timed out while ${name}`, { server: id });

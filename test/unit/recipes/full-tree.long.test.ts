@@ -33,10 +33,10 @@ async function full(elements: readonly string[], isRemote = false) {
   await sim.run(fillUp(session));
   const count = (name: string): number => sim.treeOf(1).exists(`/jobs/${name}`)?.numChildren ?? 0;
   const work = (handler: (job: Delivery<string>) => unknown, options?: WorkOptions): void =>
-    void jobs.work(handler, { attempts: 1, ...options }).catch(() => {});
+    void jobs.work(handler, { attempts: 2, ...options }).catch(() => {});
   const drained = async (): Promise<void> => {
     await sim.until(() => count('entries') + count('delayed') === 0, 600_000);
-    expect(count('set-aside')).toBe(0);
+    expect([count('set-aside'), failures.filter((attempt) => attempt > 1)]).toEqual([0, []]);
   };
   return { sim, session, jobs, next, results, lines, failures, count, work, drained };
 }

@@ -13,6 +13,8 @@ const node = (id = 1) => bed.sim.node(id);
 const queueAt = (id = 1) => new Queue(node(id).session, PATH, { codec: text });
 const lockAt = (path: string, id = 1) => new Lock(node(id).session, path);
 const forever = (): Promise<never> => new Promise(() => {});
+/** An attempt is given back only if the job can have another. */
+const TWICE = { attempts: 2 };
 const pause = (ms: number) => sleep(bed.sim.clock, ms);
 
 /** Resolves when the only attempt of a job has started at server 1. */
@@ -42,15 +44,73 @@ async function loggedSession() {
   return { lines, session: await run(bed.sim.connect({ logger: (_, line) => void lines.push(line) })) };
 }
 
+describe('a shutdown without a timeout', () => {
+  /** Resolves to its duration in whole seconds. */
+  async function shutDown(): Promise<number> {
+    const began = bed.sim.now;
+    return run(
+      node()
+        .shutdown()
+        .then(() => Math.round((bed.sim.now - began) / 1000)),
+    );
+  }
+
+  it.each([1, 7, 24])('lets a job of %i s finish, and takes no longer', async (seconds) => {
+    await start(({ signal }) => sleep(bed.sim.clock, 1000 * seconds, signal));
+    expect(await shutDown()).toBe(seconds);
+    expect(await attemptsElsewhere()).toEqual([]);
+  });
+
+  it('lets a run and a delivery of a kept session finish', async () => {
+    const kept = keepSession((signal) => node().openSession({ signal }));
+    const scheduleOf = (session: typeof kept) => new Schedule(session, '/runs', { every: 60_000 });
+    let hasStarted = false;
+    void scheduleOf(kept).run(({ signal }) => (hasStarted = true) && sleep(bed.sim.clock, 15_000, signal));
+    await run(queueAt().put('a'));
+    await bed.sim.until(() => hasStarted, 70_000);
+    const delivery = await run(new Queue(kept, PATH, { codec: text }).take());
+    void pause(20_000).then(() => delivery.done());
+    expect(await shutDown()).toBe(20);
+    expect(await run(scheduleOf(node(2).session).lastRun())).toMatchObject({ status: 'done' });
+    expect(await attemptsElsewhere()).toEqual([]);
+  });
+
+  it('interrupts a job after 25 s', async () => {
+    await start(forever, TWICE);
+    expect(await shutDown()).toBe(25);
+    expect(await attemptsElsewhere()).toEqual([1]);
+  });
+
+  it('waits only 4 s for a lock that nobody releases, and not for an idle worker', async () => {
+    await start(() => {});
+    await run(lockAt('/lock').acquire());
+    expect(await shutDown()).toBe(4);
+  });
+});
+
+it.each<[string, Parameters<typeof start>[0]]>([
+  ['ignores the shutdown', forever],
+  ['gives up at its signal', ({ signal }) => aborted(signal)],
+  ['is refused a lock', () => pause(1000).then(() => detached(() => lockAt('/lock').acquire()))],
+])('a job with one attempt that %s becomes a dead letter without a second start', async (_, handler) => {
+  await start(handler);
+  await run(node().shutdown());
+  const errors: unknown[] = [];
+  const other = queueAt(2).on('deadLetter', ({ error }) => errors.push(error));
+  other.work(() => errors.push('started again'), { attempts: 1 }).catch(() => {});
+  await bed.sim.until(() => errors.length > 0);
+  expect(errors).toEqual([expect.stringContaining('a shutdown interrupted it')]);
+});
+
 describe('a shutdown', () => {
   it.each([200, 5000])('with a timeout of %i ms gives back the attempt of a hung job', async (timeout) => {
-    await start(forever);
+    await start(forever, TWICE);
     await run(node().shutdown({ timeout }));
     expect(await attemptsElsewhere()).toEqual([1]);
   });
 
   it('does not complete a job that gives up at the signal of its lock', async () => {
-    await start(() => lockAt('/lock').run(({ signal }) => aborted(signal)));
+    await start(() => lockAt('/lock').run(({ signal }) => aborted(signal)), TWICE);
     await run(node().shutdown());
     expect(await attemptsElsewhere()).toEqual([1]);
   });
@@ -64,7 +124,7 @@ describe('a shutdown', () => {
       await detached(() => lockAt('/lock').run(() => {}, isTied ? { fence: job } : {})).catch((cause) => {
         throw new Error('not sent', { cause });
       });
-    });
+    }, TWICE);
     await run(node().shutdown());
     expect(await attemptsElsewhere()).toEqual(attempts);
   });
@@ -152,7 +212,7 @@ describe('a shutdown that interrupts many jobs', () => {
   async function startMany() {
     const signals: AbortSignal[] = [];
     await run(queueAt().putAll(numbered(299)));
-    await start(({ signal }) => signals.push(signal) && aborted(signal), { concurrency: 300 });
+    await start(({ signal }) => signals.push(signal) && aborted(signal), { concurrency: 300, ...TWICE });
     await bed.sim.until(() => signals.length === 300);
     return signals;
   }

@@ -27,7 +27,7 @@ async function working(isRefused: (value: string) => boolean | Promise<boolean>,
     if (await isRefused(value)) throw NO_SPACE;
     done.push(value);
   };
-  void queue.work(handle, { attempts: 1, ...options });
+  void queue.work(handle, { attempts: 2, ...options });
   const put = (count: number) => sim.run(queue.putAll(Array.from({ length: count }, (_, i) => `${i}`)));
   const gapsOf = (value: string): number[] => gaps(runs.filter((run) => run.value === value).map(({ at }) => at));
   return { sim, queue, runs, done, put, gapsOf };
@@ -48,6 +48,13 @@ describe('a refusal for space', () => {
     }
     expect(gapsOf('large')).toEqual([16, 24, 36, 54, 81, 122, 182, 273, 300]);
     expect(gapsOf('once')).toEqual([16]);
+  });
+
+  it('makes a job with one attempt a dead letter', async () => {
+    const { sim, queue, runs, put } = await working(() => true, { attempts: 1 });
+    await put(1);
+    await sim.advance(10_000);
+    expect([runs.length, (await sim.run(queue.counts())).setAside]).toEqual([1, 1]);
   });
 
   it('delays jobs with the same data as briefly as one, each time', async () => {
