@@ -219,8 +219,6 @@ export class Worker<T> {
       if ('leaving' in decoded) return await awaitRecord(claim.context.session, decoded.leaving, stop);
       if (claim.attempts >= this.#attempts)
         return await this.#move(claim, this.#host.deadLetter(claim, failure(claim.attempts, NO_RESULT)), stop);
-      const delay = this.#shortage.holdBack(claim);
-      if (delay !== undefined) return await this.#move(claim, claim.delay(delay, claim.attempts), stop);
       if (!claim.isPrepaid || !mayHoldNow(claim.context.session))
         await awaitOutcome(claim, stop, (signal) => prepare(claim, signal));
       if (claim.isLost) throw claim.lost.reason;

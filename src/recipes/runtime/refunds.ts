@@ -11,7 +11,7 @@ import { hasCode } from './retry.ts';
 export const MAX_REFUNDS = 3;
 
 /** A delay grows from at least this, in ms. */
-export const LEAST_DELAY = 100;
+const LEAST_DELAY = 100;
 
 /**
  * Whether a job has failed because a write was refused for space. The memory budget, a hard quota and the limit of a

@@ -72,20 +72,17 @@ describe('a refusal for space', () => {
 });
 
 describe('refusals for space', () => {
-  it('of every job make the worker repeat one at a time, until one succeeds', async () => {
+  it('of other jobs do not delay a job whose own space is free again', async () => {
     let isFull = true;
-    const { sim, runs, done, put } = await working(() => isFull, { concurrency: 8 });
-    await put(50);
-    await sim.advance(2000);
-    expect(runs.splice(0).length).toBeLessThan(50 + 2 * 8);
-    await sim.advance(118_000);
-    expect(runs.length).toBeGreaterThan(5);
-    expect(runs.length).toBeLessThan(15);
-    expect(runs.filter(({ beside }) => beside > 0)).toEqual([]);
-    expect(sim.story(Infinity)).toContain('a job was refused for space');
+    const { sim, queue, runs, done, put } = await working((value) => isFull || !value.startsWith('text'));
+    await put(100);
+    await sim.run(queue.putAll(Array.from({ length: 10 }, (_, i) => `text ${i}`)));
+    await sim.advance(10_000);
     isFull = false;
-    await sim.until(() => done.length === 50, 70_000);
-    expect(runs.some(({ beside }) => beside > 0)).toBe(true);
+    await sim.until(() => done.length === 10, 7000);
+    await sim.advance(600_000);
+    expect(runs.length).toBeLessThan(110 * 16);
+    expect(sim.story(Infinity)).toContain('a job was refused for space');
   });
 
   it('of a long backlog neither delay a new job nor limit its concurrency', async () => {
@@ -107,17 +104,6 @@ describe('refusals for space', () => {
     await sim.advance(1500);
     expect(done).toHaveLength(300);
     expect(sim.story(Infinity)).not.toContain('refused for space');
-  });
-
-  it('let a probe that hangs hold back the others for a minute only', async () => {
-    let calls = 0;
-    const verdict = () => (sim.now < hangsAt ? true : ++calls === 1 ? new Promise<boolean>(() => {}) : false);
-    const { sim, done, put } = await working(verdict, { concurrency: 2 });
-    const hangsAt = sim.now + 2000;
-    await put(6);
-    await sim.advance(55_000);
-    expect(done).toEqual([]);
-    await sim.until(() => done.length === 5, 15_000);
   });
 
   it('prolong the backoff of a scheduled run across restarts, and not that of the next run', async () => {
