@@ -58,7 +58,10 @@ export abstract class Acquirable<H extends Held = Hold> {
     return this.#take(options, false, (hold) => hold);
   }
 
-  /** Acquires it, runs `work` and releases it, even if `work` fails. */
+  /**
+   * Acquires it, runs `work` and releases it, even if `work` fails. If the hold was lost before `work` returned, this
+   * rejects with ENDED_HOLD, because another holder might have run beside it.
+   */
   async run<T>(work: (hold: H) => T | Promise<T>, options?: WriteOptions): Promise<T> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     return this.#take(options, true, async (taken, { ended }) => {
@@ -66,17 +69,24 @@ export abstract class Acquirable<H extends Held = Hold> {
       const finished = delayShutdown(this.source);
       // Work that outlasts its fence has been given up, and so must not delay a shutdown.
       const stop = onAbort(ended, finished);
+      let result: T;
       try {
-        const result = await work(hold);
+        result = await work(hold);
         const interruption = ZnodeHold.interruptionOf(hold);
         if (interruption instanceof ZabError) currentJob()?.gaveUp?.(interruption);
-        return result;
+      } catch (error) {
+        ZnodeHold.fail(hold);
+        throw error;
       } finally {
         stop();
         const releasing = hold.release();
         if (!ended?.aborted) finished();
         await awaitCleanupBriefly(this.clock, options?.signal || undefined, releasing);
       }
+      if (!ZnodeHold.wasLost(hold)) return result;
+      const { path } = this.#subject;
+      const what = 'the hold was lost before its work returned, so another holder might have run beside it';
+      throw new ZabError('ENDED_HOLD', `ENDED_HOLD ${path}: ${what}`, 'unknown', path, { cause: hold.signal.reason });
     });
   }
 

@@ -8,8 +8,8 @@ import { observerOf } from '../../client/session/activity.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { refusal } from '../runtime/errors.ts';
-import { registerFence, type UnseenWrites } from '../runtime/fence.ts';
-import { onDoubt } from '../runtime/lease.ts';
+import { type Fence, registerFence, type UnseenWrites } from '../runtime/fence.ts';
+import { mightHaveExpired, onDoubt } from '../runtime/lease.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { type OwnZnode, remove } from '../runtime/znodes/own-znode.ts';
@@ -50,7 +50,7 @@ export const goneError = (path: string, how: 'deleted' | 'released'): ZabError =
 /** The holds of which that of a `MultiLock` consists. */
 export const HOLD_PARTS = new WeakMap<Held, readonly ZnodeHold[]>();
 
-/** Deletes the znode of a hold. `isSettled` says that the session sees all fenced writes. */
+/** Deletes the znode of a hold. `isSettled` says that it has ended cleanly, with no fenced write in flight. */
 type Leave = (isSettled: boolean) => Promise<void>;
 
 export class ZnodeHold implements Hold {
@@ -60,11 +60,15 @@ export class ZnodeHold implements Hold {
   readonly #session: Session;
   readonly #path: string;
   readonly #leave: Leave;
-  /** The writes that the hold fences, and those of the fence to which it is tied. */
-  readonly #unseen: UnseenWrites[];
+  readonly #unseen: UnseenWrites;
   readonly #znode: HeldZnodes;
   readonly #stops: (() => void)[] = [];
+  /** The fence to which the hold is tied. */
+  #tie: Fence | undefined;
+  /** Undefined until the release. */
+  #wasLost: boolean | undefined;
   #hasSharedSignal = false;
+  #hasFailed = false;
   /** Whether the signal was aborted by nothing but the release. */
   #hasEndedCleanly = false;
 
@@ -79,8 +83,7 @@ export class ZnodeHold implements Hold {
     isReusable = false,
   ) {
     const { path, czxid } = own;
-    const writes = { session, count: 0 };
-    this.#unseen = [writes];
+    this.#unseen = { session, count: 0 };
     this.token = fencingToken(czxid);
     registerFence(this.token, {
       paths: [path],
@@ -88,10 +91,11 @@ export class ZnodeHold implements Hold {
         this.#znode.poll();
         return this.#loss.aborted;
       },
+      isLost: () => this.#isLost(),
       ended: this.#loss.signal,
       drain: internalsOf(session).drain,
       session: isReusable ? session : undefined,
-      unseen: [writes],
+      unseen: [this.#unseen],
     });
     this.#session = session;
     this.#path = path;
@@ -121,10 +125,16 @@ export class ZnodeHold implements Hold {
 
   async release(): Promise<void> {
     const finished = delayShutdown(this.#session);
+    // After a long silence, only the reply to the release shows that the session was still alive.
+    const isUncertain = this.#wasLost === undefined && mightHaveExpired(this.#session);
+    this.#wasLost ??= this.#isLost();
     this.#hasEndedCleanly ||= !this.#doubt.aborted;
+    const isClean = this.#hasEndedCleanly && !this.#wasLost && !this.#hasFailed;
     this.#end(() => goneError(this.#path, 'released'));
+    const isSettled = isClean && [this.#unseen, ...(this.#tie?.unseen ?? [])].every(({ count }) => count === 0);
     try {
-      await awaitCleanup(this.#session, this.#leave(this.#unseen.every(({ count }) => count === 0)));
+      await awaitCleanup(this.#session, this.#leave(isSettled));
+      this.#wasLost ||= isUncertain && this.#session.state !== 'connected';
     } finally {
       finished();
     }
@@ -141,14 +151,28 @@ export class ZnodeHold implements Hold {
 
   /** The reason for which the work under a hold might have given up. It cannot have done so without the signal. */
   static interruptionOf(hold: Held): unknown {
-    if (!(#doubt in hold)) return HOLD_PARTS.get(hold)?.map(ZnodeHold.interruptionOf).find(Boolean);
-    return hold.#hasSharedSignal && !hold.#hasEndedCleanly ? hold.#doubt.reason : undefined;
+    return ZnodeHold.#partsOf(hold).find(
+      (part) => part.#hasSharedSignal && !part.#hasEndedCleanly && part.#doubt.aborted,
+    )?.signal.reason;
+  }
+
+  /** Records that the work under a hold has thrown, and so might have left a write in flight. */
+  static fail(hold: Held): void {
+    for (const part of ZnodeHold.#partsOf(hold)) part.#hasFailed = true;
+  }
+
+  static wasLost(hold: Held): boolean {
+    return ZnodeHold.#partsOf(hold).some((part) => part.#wasLost);
+  }
+
+  static #partsOf(hold: Held): readonly ZnodeHold[] {
+    return #doubt in hold ? [hold] : (HOLD_PARTS.get(hold) ?? []);
   }
 
   /** Must be called once for each new hold. One from the application's own `Acquirable` can only be released. */
   static tie(hold: Held, tie: Tie): void {
     if (#doubt in hold) {
-      hold.#unseen.push(...tie.unseen);
+      hold.#tie = tie.fence;
       const stops = tie.watchHold(hold.#session, hold.#doubt, () => hold.release());
       if (hold.#loss.aborted) for (const stop of stops) stop();
       else hold.#stops.push(...stops);
@@ -157,6 +181,11 @@ export class ZnodeHold implements Hold {
     } else if (tie.ended !== undefined) {
       onAbort(hold.lost, tie.releaseAtEnd(hold));
     }
+  }
+
+  #isLost(): boolean {
+    this.#znode.poll();
+    return this.#wasLost ?? (this.#loss.aborted || this.#tie?.isLost() === true);
   }
 
   #end(reasonOf: () => ZabError): void {

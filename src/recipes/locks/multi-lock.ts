@@ -103,6 +103,7 @@ class AllHolds implements MultiHold {
     registerFence(this.tokens, {
       paths: fences.flatMap(({ paths }) => paths),
       isOver: () => this.lost.aborted,
+      isLost: () => fences.some((fence) => fence.isLost()),
       ended: this.lost,
       drain: fences[0].drain,
       unseen: fences.flatMap(({ unseen = [] }) => unseen),

@@ -7,7 +7,7 @@ import type { LightSignal } from '../../io/async/abort.ts';
 import { onAbort } from '../../io/async/abort.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
-import { fenceIn, type UnseenWrites, type WriteOptions } from '../runtime/fence.ts';
+import { type Fence, fenceIn, type WriteOptions } from '../runtime/fence.ts';
 import { currentJob, type Owner, onShutdown } from '../runtime/job.ts';
 import { warn } from '../runtime/warnings.ts';
 
@@ -18,8 +18,7 @@ const PATIENCE = 1000;
 export class Tie {
   /** Aborted when the fence has ended. */
   readonly ended: AbortSignal | undefined;
-  /** The writes of the fence. */
-  readonly unseen: readonly UnseenWrites[];
+  readonly fence: Fence | undefined;
   /** The signal of the fence. */
   readonly #signal: AbortSignal | undefined;
   readonly #owner: Owner | undefined;
@@ -32,7 +31,7 @@ export class Tie {
     this.#source = source;
     this.#path = path;
     this.ended = fence?.ended;
-    this.unseen = fence?.unseen ?? [];
+    this.fence = fence;
     // This access also tells a job that its work can give up, so that a return after an abort completes nothing.
     this.#signal = fence && ((options!.fence as Partial<Owner>).signal ?? fence.ended);
     this.#owner = this.#signal === undefined ? currentJob() : { drain: fence?.drain, signal: this.#signal };

@@ -2,6 +2,7 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { PARTITIONER } from '../../base/model/recipe-names.ts';
 import { octetsFromText } from '../../base/util/bytes.ts';
+import { detached } from '../../base/util/detached.ts';
 import { awaitCleanupBriefly } from '../../client/kept/cleanup.ts';
 import { abortable, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -99,7 +100,7 @@ export class ItemDivision {
   /** Unassigns all items. Only safe while no other process can be the planner. */
   async clearPlan(signal: AbortSignal): Promise<void> {
     while (Object.keys((await this.#plan.get({ signal })).value).length > 0)
-      await this.#plan.set({}, { signal }).catch(unlessUnknown);
+      await detached(() => this.#plan.set({}, { signal })).catch(unlessUnknown);
   }
 
   /** Keeps the plan balanced for the current members. One process at a time runs this. */
@@ -113,7 +114,8 @@ export class ItemDivision {
         seen.value,
       );
       const isRight = next === seen.value;
-      if (!isRight) await this.#plan.trySet(next, seen.version, { signal }).catch(unlessUnknown);
+      // The plan is not the write of a job that has started the partitioner.
+      if (!isRight) await detached(() => this.#plan.trySet(next, seen.version, { signal })).catch(unlessUnknown);
       if (plan.current === seen && group.members === members) await this.#change(group, plan, isRight, signal);
     }
   }

@@ -150,10 +150,17 @@ export class Claim implements Holder {
     this.#lose(this.takenPath, 'released');
   }
 
-  /** Removes the element from the queue, together with the `extra` operations. */
-  remove(extra: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
+  /** Removes the element from the queue, together with the `extra` operations. `check` throws if those come too late. */
+  remove(extra: readonly MultiOperation[], signal: AbortSignal, check: () => void): Promise<void> {
     const key = extra.length > 0 ? this.path : undefined;
-    const write = { key, claim: this, extra, bytes: this.#bytes, plan: () => this.removal() };
+    const write = {
+      key,
+      claim: this,
+      extra,
+      check: key ? check : undefined,
+      bytes: this.#bytes,
+      plan: () => this.removal(),
+    };
     return this.removing(writeElement(this.context, write, signal));
   }
 

@@ -11,6 +11,8 @@ export interface QueueContext {
   readonly clock: Clock;
   /** The fence of the call, if it has one. */
   readonly fence?: WriteOptions['fence'];
+  /** The check of the job that makes the call (runtime/job.ts). */
+  readonly check?: (() => void) | undefined;
 }
 
 export const markersOf = ({ parents, clock }: Omit<QueueContext, 'session'>): MarkerLocation => ({

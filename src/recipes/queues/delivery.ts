@@ -15,8 +15,8 @@ import { goneError, type Hold } from '../locks/hold.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
 import type { Fence } from '../runtime/fence.ts';
-import { registerFence } from '../runtime/fence.ts';
-import { runJob } from '../runtime/job.ts';
+import { countWrite, registerFence } from '../runtime/fence.ts';
+import { lostJobError, runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
 import { acceptJob, overdueSignal } from '../runtime/shutdown.ts';
@@ -80,11 +80,14 @@ export class ElementDelivery<T> implements Delivery<T> {
   readonly value: T;
   readonly token: Hold['token'];
   readonly #claim: Claim;
+  readonly #fence: Completion;
   readonly #setAside: SetAside;
   readonly #stop: AbortSignal | undefined;
   readonly #doubt = new LightSignal();
   readonly #ended = new LightSignal();
   #isOver = false;
+  /** Whether the attempt has thrown or timed out while it had the element. */
+  #hasFailed = false;
   #hasSharedSignal = false;
   /** Why the work might have given up without `signal`, because of a hold that it had acquired. */
   #interruption: ZabError | undefined;
@@ -96,19 +99,20 @@ export class ElementDelivery<T> implements Delivery<T> {
     const { context, takenPath, lost } = claim;
     this.value = value;
     this.token = fencingToken(claim.token);
-    const completion: Completion = {
+    this.#fence = {
       claim,
       paths: [takenPath],
       payer: takenPath,
       session: context.session,
       unseen: [{ session: context.session, count: 0 }],
-      isOver: () => this.#isOver || claim.isLost,
+      isOver: () => this.#isOver || this.#hasFailed || claim.isLost,
+      isLost: () => this.#hasFailed || (lost.aborted && !this.#isOver && this.#ending === undefined),
       ended: this.#ended.signal,
       drain: internalsOf(context.session).drain,
       // The transaction reports its own error. It can still meet a conflict, so the delivery lasts until its outcome.
       sent: (outcome) => void this.#follow(claim.removing(outcome)).catch(() => {}),
     };
-    registerFence(this.token, completion);
+    registerFence(this.token, this.#fence);
     this.#claim = claim;
     this.#setAside = setAside;
     this.#stop = stop;
@@ -162,14 +166,18 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   /** Runs the work on this delivery as a job. `limit` aborts `signal`, and ends the wait for the work. */
   perform<R>(work: () => R, limit?: AbortSignal, announcesCalls = false): Promise<Awaited<R>> {
-    limit?.addEventListener('abort', () => this.#doubt.abort(limit.reason));
+    limit?.addEventListener('abort', () => {
+      this.#doubt.abort(limit.reason);
+      this.untie();
+    });
     const gaveUp = (reason: ZabError): void => void (this.#interruption ??= reason);
     const payer = { path: this.#claim.takenPath, announcesCalls };
-    return runJob({ session: this.#claim.context.session, limit, gaveUp, payer }, work);
+    return runJob({ session: this.#claim.context.session, fence: this.#fence, limit, gaveUp, payer }, work);
   }
 
-  /** Releases the holds that are tied to a failed attempt. The claim can last much longer, as during a slow backoff. */
+  /** Ends the writes and the tied holds of a failed attempt. The claim can last longer, as during a slow backoff. */
   untie(): void {
+    this.#hasFailed ||= !this.#isOver;
     this.#ended.abort('the attempt has failed');
   }
 
@@ -197,7 +205,10 @@ export class ElementDelivery<T> implements Delivery<T> {
   async done(operations: readonly MultiOperation[] = []): Promise<void> {
     if (!Array.isArray(operations)) throw badArgument(`done takes an array of operations, not ${show(operations)}`);
     const copies = operations.map(copyOfOperation);
-    await this.#end(() => awaitOutcome(this.#claim, this.#stop, (signal) => this.#claim.remove(copies, signal)));
+    const check = (): void => {
+      if (this.#hasFailed) throw lostJobError(this.#fence);
+    };
+    await this.#end(() => awaitOutcome(this.#claim, this.#stop, (signal) => this.#claim.remove(copies, signal, check)));
   }
 
   async release(options?: { readonly delay?: number }): Promise<void> {
@@ -253,10 +264,14 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async #follow(ending: Promise<void>): Promise<void> {
     this.#ending = ending;
+    // A completion can carry the job's result, which the next holder of a tied lock must see.
+    const settled = countWrite(this.#fence, this.#claim.context.session);
     try {
       await ending;
+      settled();
       this.#isOver = true;
     } catch (error) {
+      settled(error);
       const isInDoubt = isUnknown(error) || isTransient(error);
       if (isInDoubt || this.#ending === ending) this.#isOver = isInDoubt;
       if (isInDoubt) this.#claim.abandon();

@@ -496,11 +496,11 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     const fence = subject.isWrite ? options?.fence : undefined;
     const checked = subject.isWrite ? fenceIn(options, this.#source, this.#path) : undefined;
     const whole = { clock: this.#clock, source: this.#source, path: this.#path, usage: QUEUE_USAGES.wait, ...subject };
-    return withWaitOptions(whole, options, ({ signal }) => {
+    return withWaitOptions(whole, options, ({ signal }, check) => {
       const run = async (session: Session): Promise<R> => {
         const context = await this.#part.contextIn(session, signal);
         if (checked !== undefined) checkFence(checked, session);
-        return work({ fence, ...context }, signal);
+        return work({ fence, check, ...context }, signal);
       };
       return inSession(this.#source, signal, run, isIdempotent);
     });

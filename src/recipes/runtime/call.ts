@@ -1,5 +1,6 @@
 import type { WaitOptions } from '../../api/kept-session.ts';
 import { Wait, type WaitSubject } from '../../client/kept/wait.ts';
+import { currentCheck } from './job.ts';
 import { acceptWrite } from './shutdown.ts';
 
 /** Describes a call of a recipe. */
@@ -8,17 +9,19 @@ export interface CallSubject extends WaitSubject {
   readonly isWrite?: boolean;
 }
 
-/** Runs `work` with the signal and timeout of a wait. */
+/** Runs `work` with the signal and timeout of a wait. A write must call `check` again before each retry. */
 export async function withWaitOptions<T>(
   subject: CallSubject,
   options: WaitOptions | undefined,
-  work: (wait: Wait) => Promise<T>,
+  work: (wait: Wait, check?: () => void) => Promise<T>,
 ): Promise<T> {
   const wait = new Wait(subject, options);
   let finished: (() => void) | undefined;
   try {
     if (subject.isWrite) finished = acceptWrite(subject.source!);
-    return await work(wait);
+    const check = subject.isWrite ? currentCheck() : undefined;
+    check?.();
+    return await work(wait, check);
   } catch (error) {
     throw wait.explain(error);
   } finally {

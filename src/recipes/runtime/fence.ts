@@ -3,6 +3,7 @@ import type { WaitOptions } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { fencingToken } from '../../base/model/fencing-token.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
 import { warnOnce } from '../../base/util/warn-once.ts';
 import { show } from '../../base/validation/values.ts';
@@ -11,6 +12,8 @@ import { argumentLogOf, WAIT_OPTIONS } from '../../client/session/call-options.t
 import type { Drain } from '../../client/session/drain.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import { MultiError } from '../../client/session/results.ts';
+import { LightSignal } from '../../io/async/abort.ts';
+import { anySignal } from '../../io/async/waits.ts';
 import { isUnknown } from './retry.ts';
 
 /** Options of a recipe's write, and of a call that acquires a hold. */
@@ -32,6 +35,8 @@ export interface Fence {
   readonly paths: readonly string[];
   /** Whether this process knows that it has ended. */
   isOver(): boolean;
+  /** Whether it has ended, or its work has timed out, before its holder ended it. */
+  isLost(): boolean;
   /** Aborted once the hold has ended for good. */
   readonly ended: AbortSignal;
   /** That of the node whose shutdown waits for the hold. */
@@ -76,6 +81,25 @@ export function fenceOf(hold: WriteOptions['fence'], path?: string): Fence | und
   const fence = fences.get(token ?? tokens);
   if (fence === undefined)
     throw badArgument(`a fence must be a hold, a term, a run or a delivery, not ${show(hold)}`, path);
+  return fence;
+}
+
+/** The token for one call of a function during a `term`. Its fence ends with `end`, or when the call exceeds `limit`. */
+export function fenceOfCall(term: { readonly token: Long }, limit?: AbortSignal): Fence & { token: Long; end(): void } {
+  const [outer, over] = [fenceOf(term) as Fence, new LightSignal()];
+  const { unsubscribe } = anySignal([outer.ended, limit], over);
+  const fence = {
+    ...outer,
+    token: fencingToken(term.token),
+    isOver: () => over.aborted || outer.isOver(),
+    isLost: () => limit?.aborted || outer.isLost(),
+    ended: over.signal,
+    end: (): void => {
+      over.abort('the call has ended');
+      unsubscribe();
+    },
+  };
+  registerFence(fence.token, fence);
   return fence;
 }
 

@@ -141,6 +141,9 @@ export function confirming<T>(session: Session, write: Promise<T>): Promise<T> {
   return write;
 }
 
+/** Whether the leader might have expired the session without this process knowing, as during a pause. */
+export const mightHaveExpired = (session: Session): boolean => leaseOf(session).age >= 1;
+
 /** Whether {@link mayHold} would not wait. A network session has to ask for the embargo. */
 export function mayHoldNow(session: Session): boolean {
   const { hasZnode, isEmbargoed } = internalsOf(session);

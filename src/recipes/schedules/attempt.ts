@@ -1,13 +1,12 @@
 import type { Session } from '../../api/session.ts';
-import { fencingToken } from '../../base/model/fencing-token.ts';
 import { observerOf } from '../../client/session/activity.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
-import { LightSignal, onAbort } from '../../io/async/abort.ts';
+import { onAbort } from '../../io/async/abort.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
 import { timeLimit } from '../runtime/attempts.ts';
-import { type Fence, fenceOf, registerFence } from '../runtime/fence.ts';
+import { fenceOfCall } from '../runtime/fence.ts';
 import { isDueToShutdown, runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
@@ -67,13 +66,10 @@ export async function attemptJob(
   // A job that returns after an abort has either finished or given up. It cannot have given up without a signal.
   let hasSignal = false;
   // An attempt that has timed out must not write beside the next one, although the term goes on.
-  const over = new LightSignal();
-  const [token, ofTerm] = [fencingToken(term.token), fenceOf(term) as Fence];
-  const { unsubscribe } = anySignal([ofTerm.ended], over);
-  registerFence(token, { ...ofTerm, isOver: () => over.aborted || ofTerm.isOver(), ended: over.signal });
+  const fence = fenceOfCall(term, limit?.signal);
   const occurrence: Occurrence = {
     due,
-    token,
+    token: fence.token,
     get signal(): AbortSignal {
       hasSignal = true;
       return signal;
@@ -84,17 +80,17 @@ export async function attemptJob(
     },
   };
   const ended = observerOf(clock)?.({ kind: 'run', path, due });
+  let interruption: unknown;
   try {
-    let interruption: unknown;
     const gaveUp = (reason: unknown): void => void (interruption ??= reason);
-    await runJob({ session, limit: limit?.signal, gaveUp }, () => job(occurrence, attempt));
+    await runJob({ session, fence, limit: limit?.signal, gaveUp }, () => job(occurrence, attempt));
     if (interruption !== undefined) return { status: 'interrupted', error: interruption };
     if (!signal.aborted || !(hasSignal || overdue?.aborted)) return { status: 'done' };
   } catch (error) {
-    if (!signal.aborted) return { status: isDueToShutdown(session, error) ? 'interrupted' : 'failed', error };
+    const isInterrupted = interruption !== undefined || isDueToShutdown(session, error);
+    if (!signal.aborted) return { status: isInterrupted ? 'interrupted' : 'failed', error };
   } finally {
-    over.abort('the attempt has ended');
-    unsubscribe();
+    fence.end();
     ended?.();
     limit?.end();
     either?.unsubscribe();

@@ -151,7 +151,7 @@ export class Caller {
     const isFenced = fence || (this.stage.mix.endsSessions && name === 'map.transaction');
     const causes = { OPERATION_TIMEOUT: timeout, ABORTED: abort, BAD_ARGUMENTS: isOversize, ENDED_HOLD: isFenced };
     const codes = Object.entries(causes).flatMap(([code, cause]) => (cause ? code : []));
-    const options = { timeout, signal: abort?.signal, ...(fence && { fence: fence.hold }) };
+    const options = { timeout, signal: abort?.signal, ...(fence?.hold && { fence: fence.hold }) };
     const pad = (value: string): string => (isOversize ? value.padEnd(MAX_REQUEST_BYTES + 1) : value);
     const head = { who: this.instance.name, name: isOversize ? `oversize ${name}` : name, lane, fence: fence?.step };
     return recorder.record(head, this.#causes(codes), (record) => {

@@ -1,6 +1,6 @@
 import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Caller, type Instance, type Stage } from './caller.ts';
-import { lock, underLock } from './calls/locks.ts';
+import { inJob, lock, underLock } from './calls/locks.ts';
 import * as maps from './calls/maps.ts';
 import * as queues from './calls/queues.ts';
 import { publish, transaction } from './calls/transactions.ts';
@@ -24,6 +24,7 @@ const ACTIONS: Record<ActionName, (caller: Caller) => Promise<unknown>> = {
   publish,
   lock,
   underLock,
+  inJob,
 };
 
 const ACTIONS_PER_EPISODE = 80;

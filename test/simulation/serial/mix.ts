@@ -3,7 +3,7 @@ import type { Chance } from '../../../src/testing/time/chance.ts';
 const MAP = ['set', 'delete', 'update', 'trySet', 'expire', 'renewLate', 'peek', 'transaction'] as const;
 const VALUE = ['setValue', 'updateValue', 'trySetValue', 'getValue', 'add', 'getCount'] as const;
 const QUEUE = ['put', 'putAll', 'remove', 'consume'] as const;
-const ACTIONS = [...MAP, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock'] as const;
+const ACTIONS = [...MAP, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock', 'inJob'] as const;
 const TRAITS = [
   'ttl',
   'lasting',
@@ -91,6 +91,7 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
   },
   fences: { actions: ['lock', 'set', 'set', 'peek'], maps: 1, keys: 3, lag: 'sending', pause: 20 },
   'hand-overs': { actions: ['underLock'], traits: { timeout: 0.3, abort: 0.1 }, maps: 1, lag: 'sending', pause: 5 },
+  'late jobs': { actions: ['inJob'], traits: { timeout: 0.3 }, maps: 1, lag: 'sending', pause: 20 },
   endings: { consumers: 'impatient', endsSessions: true },
   'ending holders': {
     actions: ['underLock', 'lock', 'set', 'put', 'consume'],

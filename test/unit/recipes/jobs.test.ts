@@ -245,13 +245,13 @@ describe('work that returns when its lock is deleted', () => {
     await bed.sim.advance(2000);
   }
 
-  it.each<[string, (hold: Hold) => unknown, number]>([
-    ['fails its job', ({ signal }) => aborted(signal), 1],
-    ['completes a job that never looked', () => pause(1000), 0],
-  ])('%s', async (_, work, setAside) => {
+  it.each<[string, (hold: Hold) => unknown]>([
+    ['fails its job', ({ signal }) => aborted(signal)],
+    ['fails a job that never looked', () => pause(1000)],
+  ])('%s', async (_, work) => {
     await start(() => lockAt('/lock').run(work));
     await deleteLock();
-    expect(await run(queueAt().counts())).toMatchObject({ entries: 0, setAside });
+    expect(await run(queueAt().counts())).toMatchObject({ entries: 0, setAside: 1 });
   });
 
   it('interrupts its run', async () => {

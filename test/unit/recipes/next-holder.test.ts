@@ -2,6 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Barrier, Lock, MultiLock, Queue, SharedMap, text, type WriteOptions } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
+import { sleep } from '../../../src/io/async/waits.ts';
 
 /** A holder and a waiter of one lock in one session of a follower, and a map that the follower serves. */
 async function contended(isMulti = false) {
@@ -13,7 +14,9 @@ async function contended(isMulti = false) {
   const seatsIn = (own: Session) => sim.run(SharedMap.open(own, '/seats', { codec: text }));
   const seats = await seatsIn(session);
   const jobs = new Queue(session, '/jobs', { codec: text });
-  await sim.run(Promise.all([seats.set('1A', 'crew'), jobs.put('job')]));
+  await sim.run(Promise.all([seats.set('1A', 'crew'), jobs.putAll(['first', 'job'])]));
+  // The first completion creates the queue's bookkeeping.
+  await sim.run(jobs.run(() => {}));
   const job = await sim.run(jobs.take());
   const lock = new Lock(session, '/lock');
   const hold = await sim.run<{ release(): Promise<void> } & NonNullable<WriteOptions['fence']>>(
@@ -31,6 +34,8 @@ it.each<[string, (bed: Bed) => Promise<unknown>, boolean?]>([
   ['has timed out', ({ seats, hold }) => seats.set('7C', 'Ada', { fence: hold, timeout: 20 })],
   ['is fenced by a MultiLock', ({ seats, hold }) => seats.set('7C', 'Ada', { fence: hold }), true],
   ['is fenced by the job of the hold', ({ seats, job }) => seats.set('7C', 'Ada', { fence: job })],
+  ['completes the job of the hold', ({ seats, job }) => seats.transaction((tx) => [tx.set('7C', 'Ada'), tx.done(job)])],
+  ['is part of done', ({ job }) => job.done([{ type: 'create', path: '/seats/7C' }])],
   ['sets a barrier', ({ session, hold }) => new Barrier(session, '/seats/7C').set({ fence: hold, timeout: 20 })],
 ])('the next holder in the session sees a write that %s', async (_, write, isMulti) => {
   const bed = await contended(isMulti);
@@ -49,6 +54,29 @@ it('the next holder in the session sees a write that has resolved on another ser
   await sim.run(seats.set('7C', 'Ada', { fence: hold }));
   void hold.release();
   expect((await sim.run(next)).seat).toBeDefined();
+});
+
+it.each([
+  ['thrown', (seats: SharedMap<string>) => seats.set('7D', 'Ada', { timeout: 20 })],
+  ['outlasted its job', (seats: SharedMap<string>) => seats.set('7D', 'Ada')],
+])('the next holder in the session sees even an unfenced write of work that has %s', async (how, work) => {
+  const { sim, follower, session, seats } = await contended();
+  const [jobs, lock] = [new Queue(session, '/sales', { codec: text }), new Lock(session, '/row')];
+  let next: Promise<unknown> | undefined;
+  const sell = async () => {
+    next = lock.run(() => sim.node(follower).tree.exists('/seats/7D'));
+    await sleep(sim.clock, 100);
+    sim.pause(sim.leader!, 1000);
+    await work(seats);
+  };
+  await sim.run(jobs.put('sale'));
+  const timeout = how === 'thrown' ? undefined : 500;
+  jobs
+    .on('failed', () => {})
+    .work((job) => lock.run(sell, { fence: job }), { attempts: 1, timeout })
+    .catch(() => {});
+  await sim.until(() => next !== undefined);
+  expect(await sim.run(next!)).toBeDefined();
 });
 
 it('a hold whose writes have resolved or were refused is handed over without a round trip', async () => {

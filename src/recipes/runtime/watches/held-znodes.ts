@@ -75,7 +75,7 @@ export class HeldZnodes {
     const { hasZnode, peek } = internalsOf(this.#session);
     if (!this.#isUnwatched || peek === undefined) return;
     for (const znode of this.#znodes)
-      if (!hasZnode!(znode.path) || isReplaced(znode, peek(znode.path))) return this.#gone(znode.path);
+      if (!hasZnode!(znode.path) || (znode.czxid && isReplaced(znode, peek(znode.path)))) return this.#gone(znode.path);
   }
 
   watch(): void {

@@ -290,9 +290,10 @@ export class Round<Call extends WriteCall> {
 const needsAdvance = (call: WriteCall | undefined, error: unknown): boolean =>
   call?.payer !== undefined && !call.isAnnounced && isRefusal(error) && hasCode(error, 'QUOTA_EXCEEDED');
 
-/** Rejects a call whose fence is known to have ended. */
+/** Rejects a call whose job or fence is known to have ended. */
 function mayWrite(call: WriteCall, session: Session): boolean {
   try {
+    call.check?.();
     if (call.fence !== undefined) checkFence(call.fence, session);
     return true;
   } catch (error) {

@@ -83,7 +83,7 @@ export class PlanTransaction<Call extends WriteCall> {
   }
 
   async #send(
-    { calls, operations, incarnation, verify, sections = [], fences: own = [] }: Plan<Call>,
+    { calls, operations, incarnation, verify: verifyPlan, sections = [], fences: own = [] }: Plan<Call>,
     sent?: () => void,
   ): Promise<void> {
     const { clock, markers } = this.#terms;
@@ -95,6 +95,10 @@ export class PlanTransaction<Call extends WriteCall> {
       this.#enter('sent');
       sent?.();
       for (const section of sections) section.sent?.(this.#outcomeOf(section));
+    };
+    const verify = (): void => {
+      for (const { check } of calls) check?.();
+      verifyPlan?.();
     };
     const lengths = sections.map((section) => section.operations.length);
     const payer = calls[0]?.isAnnounced ? calls[0].payer : undefined;

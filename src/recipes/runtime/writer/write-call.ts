@@ -6,6 +6,7 @@ import { ANY_WAIT, checkOptions } from '../../../client/session/call-options.ts'
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, onAbort, unlistenToAbort } from '../../../io/async/abort.ts';
 import { countWrite, type Fence, fencedError, fenceIn, type WriteOptions } from '../fence.ts';
+import { currentCheck } from '../job.ts';
 import type { Key } from './lane.ts';
 
 /** What a call returns or throws. */
@@ -27,12 +28,15 @@ export interface CallTerms {
   readonly bytes?: number;
   /** Set if a shutdown need not wait for the call, or already waits for its caller. */
   readonly isBackground?: boolean;
+  /** Throws if a background call must not be sent any more. Other calls have the check of their job. */
+  readonly check?: (() => void) | undefined;
 }
 
 /** One call that writes, from its submission until it settles. `Write` is what its recipe needs to plan it. */
 export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable {
   readonly result: Promise<unknown>;
   readonly fence: Fence | undefined;
+  readonly check: CallTerms['check'];
   /** The path of the claim of the job that makes the call, and whether the leader is told of that. */
   readonly payer: string | undefined;
   isAnnounced = false;
@@ -68,6 +72,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     const { usage = ANY_WAIT, path, source } = subject;
     const checked = options === undefined ? undefined : checkOptions(usage, options, path, source);
     this.fence = checked && fenceIn(checked, source, path);
+    this.check = write.isBackground ? write.check : currentCheck();
     this.payer = write.isBackground ? undefined : (this.fence?.payer ?? currentPayer()?.path);
     this.key = write.key;
     this.isAlone = write.isAlone === true;

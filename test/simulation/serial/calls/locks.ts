@@ -1,4 +1,5 @@
-import { type Hold, Lock } from '../../../../src/recipes/index.ts';
+import { type Delivery, type Hold, Lock, Queue, text } from '../../../../src/recipes/index.ts';
+import type { ElementDelivery } from '../../../../src/recipes/queues/delivery.ts';
 import { type Caller, type Fence, seen } from '../caller.ts';
 import type { Step } from '../history.ts';
 import { peek } from './maps.ts';
@@ -31,36 +32,74 @@ export async function lock(caller: Caller): Promise<void> {
   if (stage.lockFence === fence) stage.lockFence = undefined;
 }
 
-/**
- * Reads a key from the local copy and replaces it, under a lock that all callers share. The model requires the read to
- * be still true at the write. Like a job that times out, a holder can release the lock before its write has ended.
- */
-export async function underLock(caller: Caller): Promise<void> {
-  const { instance, stage, chance } = caller;
-  const [[map], on, value] = [caller.maps, 'm0/guarded', caller.unique()];
-  const hold = await new Lock(instance.session, `${stage.root}/guard`).acquire();
-  const fence = fenceOf(caller, hold);
-  if (caller.copies.has(map)) await map.sync();
+const guardOf = ({ instance, stage }: Caller): Lock => new Lock(instance.session, `${stage.root}/guard`);
+
+/** Reads a key from the local copy and replaces it. The model requires the read to be still true at the write. */
+function replace(caller: Caller, value: string, fence: Fence, job?: Delivery<string>): Promise<unknown> {
+  const [[map], on] = [caller.maps, 'm0/guarded'];
   const steps: Step[] = [
     { op: 'get', on, value: seen(map.get('guarded')) },
     { op: 'set', on, value },
     { op: 'set', on: `m0/${value}`, value },
   ];
-  const writing = caller.write(
-    'write under a lock',
+  return caller.write(
+    job ? 'completion under a lock' : 'write under a lock',
     undefined,
     async ({ options, might }) => {
       might(steps);
-      await map.transaction((tx) => void [tx.set('guarded', value), tx.set(value, value)], options);
+      await map.transaction(
+        (tx) => void [tx.set('guarded', value), tx.set(value, value), job && tx.done(job)],
+        options,
+      );
       return steps;
     },
     fence,
   );
-  await (chance.chance(0.5) ? writing : Promise.race([writing, caller.pause()]));
-  await Promise.all([release(caller, hold, fence), writing]);
-  // The second key shows whether a write with an unknown outcome has happened, even if the next holder has replaced it.
+}
+
+/** The second key shows whether a write with an unknown outcome has happened, even if the next holder has replaced it. */
+async function reveal(caller: Caller, value: string): Promise<void> {
+  const [map] = caller.maps;
   await caller.call('map.sync', async () => {
     await map.sync();
     return [{ op: 'peek', on: `m0/${value}`, value: seen(map.get(value)) }];
   });
+}
+
+/** Replaces a key under a lock that all callers share. The holder can release the lock before its write has ended. */
+export async function underLock(caller: Caller): Promise<void> {
+  const [[map], value] = [caller.maps, caller.unique()];
+  const hold = await guardOf(caller).acquire();
+  const fence = fenceOf(caller, hold);
+  if (caller.copies.has(map)) await map.sync();
+  const writing = replace(caller, value, fence);
+  await (caller.chance.chance(0.5) ? writing : Promise.race([writing, caller.pause()]));
+  await Promise.all([release(caller, hold, fence), writing]);
+  await reveal(caller, value);
+}
+
+/**
+ * Like {@link underLock}, in a job to which the lock is tied. Only its `tx.done` fences the write, and the job can time
+ * out meanwhile. Its queue is not part of the model.
+ */
+export async function inJob(caller: Caller): Promise<void> {
+  const { instance, stage, chance } = caller;
+  const [[map], value] = [caller.maps, caller.unique()];
+  const queue = new Queue(instance.session, `${stage.root}/job-${value}`, { codec: text });
+  await queue.put(value).catch((error) => stage.mix.endsSessions || Promise.reject(error));
+  await using job = (await queue.tryTake()) as ElementDelivery<string> | undefined;
+  if (job === undefined) return;
+  // The wait for a tied lock ends with the signal of its job, as when a network session is suspended.
+  const hold = await guardOf(caller)
+    .acquire({ fence: job })
+    .catch((error) => (job.signal.aborted ? undefined : Promise.reject(error)));
+  if (hold === undefined) return;
+  const fence = { ...fenceOf(caller, hold), hold: undefined };
+  if (caller.copies.has(map)) await map.sync();
+  const limit = new AbortController();
+  if (chance.chance(0.5)) void caller.pause().then(() => limit.abort('the job has timed out'));
+  let writing: Promise<unknown> | undefined;
+  await job.perform(() => (writing = replace(caller, value, fence, job)), limit.signal).catch(() => {});
+  await Promise.all([release(caller, hold, fence), writing]);
+  await reveal(caller, value);
 }
