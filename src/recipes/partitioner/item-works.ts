@@ -21,7 +21,7 @@ export class ItemWorks {
   readonly #running = new Map<string, ItemWork>();
   #items: ReadonlySet<string> = new Set();
 
-  /** `lead` competes with the other processes for an item. `failed` receives the errors of the work. */
+  /** `lead` competes with the other processes for an item. `failed` receives its errors. */
   constructor(work: Work, lead: Lead, failed: (error: unknown) => void) {
     this.#work = work;
     // Items are assigned by listeners, which have no context.
@@ -58,8 +58,6 @@ export class ItemWorks {
 
   /** Holds the item even if its work returns early, because the work would otherwise restart. */
   async #turn(item: string, term: Term): Promise<void> {
-    // Work that listens for the end of an already ended term would wait forever.
-    if (term.signal.aborted) return;
     await this.#work(item, term);
     await abortable<never>(term.signal, () => () => {}).catch(() => {});
   }

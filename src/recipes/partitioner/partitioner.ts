@@ -13,6 +13,7 @@ import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { uniqueId } from '../runtime/znodes/own-znode.ts';
 import { ItemDivision, lockBytes } from './division.ts';
+import { restarting } from './restarts.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';
 
@@ -70,7 +71,8 @@ export class Partitioner {
   /**
    * Participates until `signal` is aborted or the node shuts down, and resolves when all work has finished. `work` is
    * called for each item assigned to this process. It should return soon after the signal of its term is aborted,
-   * because only then does the item move to another process. If `work` throws, `run` stops and rejects with that error.
+   * because only then does the item move to another process. If `work` throws, that is logged, its signal is aborted,
+   * and it is called again after 1 s, which doubles with each further failure up to 5 minutes.
    */
   async run(
     work: (item: string, term: Term) => unknown,
@@ -88,9 +90,10 @@ export class Partitioner {
     try {
       const id = this.#id ?? uniqueId(await sessionOf(this.#source, end.signal), this.#clock.wall());
       const [source, path, clock] = [this.#source, this.#path, this.#clock];
+      const ofItem = restarting(work, source, path, clock);
       if (this.#hasSlots)
-        await shareSlots(source, path, SLOTS, clock, { id, work: slotWork(this.#items, work, fail), fail }, end.signal);
-      else await new ItemDivision(source, path, this.#items, clock).participate({ id, work, fail }, end.signal);
+        await shareSlots(source, path, SLOTS, clock, { id, work: slotWork(this.#items, ofItem), fail }, end.signal);
+      else await new ItemDivision(source, path, this.#items, clock).participate({ id, work: ofItem, fail }, end.signal);
     } catch (error) {
       if (failure.signal.aborted) throw failure.signal.reason;
       if (!signal?.aborted && !shutdown.signal.aborted) throw error;

@@ -12,30 +12,9 @@ export function slotOf(item: string): number {
   return ((hash ^ (hash >>> 16)) >>> 0) % SLOTS.length;
 }
 
-/** Runs the work for all items of a slot. `fail` receives an error immediately, while the other items keep running. */
-export function slotWork(items: readonly string[], work: Work, fail: (error: unknown) => void): Work {
+/** Runs the work for all items of a slot. */
+export function slotWork(items: readonly string[], work: Work): Work {
   const slots: string[][] = SLOTS.map(() => []);
   for (const item of items) slots[slotOf(item)].push(item);
-  return (slot, { token, signal, lost }) => {
-    const own = slots[Number(slot)] ?? [];
-    const [signals, losses] = [copiesOf(signal, own.length), copiesOf(lost, own.length)];
-    const workOn = async (item: string, at: number): Promise<void> => {
-      try {
-        if (!signal.aborted) await work(item, { token, signal: signals[at], lost: losses[at] });
-      } catch (error) {
-        if (!signal.aborted) fail(error);
-      }
-    };
-    return Promise.all(own.map(workOn));
-  };
-}
-
-/** Each item gets its own signals, because Node.js warns of a leak when a signal has more than ten listeners. */
-function copiesOf(signal: AbortSignal, count: number): AbortSignal[] {
-  const copies = Array.from({ length: count }, () => new AbortController());
-  const abort = (): void => {
-    for (const copy of copies) copy.abort(signal.reason);
-  };
-  signal.addEventListener('abort', abort, { once: true });
-  return copies.map((copy) => copy.signal);
+  return (slot, term) => Promise.all((slots[Number(slot)] ?? []).map((item) => work(item, term)));
 }

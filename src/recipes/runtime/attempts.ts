@@ -23,7 +23,7 @@ const BACKOFF_TIMEOUT = 60_000;
 /** The limit of the default backoff, in ms. */
 export const LONGEST_BACKOFF = 300_000;
 
-const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), LONGEST_BACKOFF);
+export const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), LONGEST_BACKOFF);
 
 /** Throws BAD_ARGUMENTS. */
 export function checkedRetries(options: Partial<Retries>, defaultAttempts: number, path: string): Retries {

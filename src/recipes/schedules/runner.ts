@@ -37,8 +37,7 @@ export interface RunnerHost extends AttemptTerms, Retries {
   readonly pacer: Pacer;
   /** Aborted when the process leaves the schedule. */
   readonly stop: AbortSignal;
-  /** Returns whether the application has handled the failure. */
-  failed(error: unknown, due: Date, attempt: number): boolean;
+  failed(error: unknown, due: Date, attempt: number): void;
   report(event: 'interrupted' | 'missed', record: RunRecord): void;
 }
 
@@ -149,13 +148,10 @@ export class Runner {
     const finished = acceptJob(this.#session);
     const ending = await attemptJob(host, this.#session, this.#termOfJobs, new Date(open.due), open.attempts);
     stop();
-    let isHandled = false;
     await this.#await(record(ending)).finally(() => {
       finished();
-      if (ending.status === 'failed') isHandled = host.failed(ending.error, new Date(open.due), open.attempts);
+      if (ending.status === 'failed') host.failed(ending.error, new Date(open.due), open.attempts);
     });
-    if (ending.status === 'failed' && awaitsSpace(open, ending.error)) return;
-    if (ending.status === 'failed' && open.attempts >= open.limit && !isHandled) throw ending.error;
   }
 
   /** Records how an attempt has ended. `began` is by the monotonic clock. */
@@ -173,7 +169,7 @@ export class Runner {
       return write(isRefunded ? refunded(open, 'refunds') : open, { error: messageOf(error), delay: 0 });
     }
     const backOff = (): Promise<number> => delayAfter({ session, clock, path }, backoff, open.attempts, error);
-    if (awaitsSpace(open, error)) {
+    if (open.limit > 1 && isDueToSpace(error)) {
       const delay = delayAfterRefusal(await backOff(), refusals);
       return write(refunded(open, 'refusals'), { error: messageOf(error), delay });
     }
@@ -234,9 +230,6 @@ export class Runner {
     return until(stop, write).catch(() => awaitRecord(this.#session, write, stop).then(() => undefined));
   }
 }
-
-/** Whether a failed attempt is repeated without being counted. */
-const awaitsSpace = ({ limit }: OpenRun, error: unknown): boolean => limit > 1 && isDueToSpace(error);
 
 function ended({ history: before }: LogReading, open: OpenRun, result: AttemptResult): Change {
   const history = withResult(before, open, result);

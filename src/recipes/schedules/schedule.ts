@@ -71,7 +71,7 @@ export interface CronScheduleOptions extends Omit<ScheduleOptions, 'every' | 'of
 
 /** Events of a {@link Schedule}. */
 export interface ScheduleEvents {
-  /** An attempt in this process threw or timed out. Attempts are numbered from 1. */
+  /** An attempt in this process threw or timed out. Attempts are numbered from 1. Without a listener it is logged. */
   failed: [error: unknown, due: Date, attempt: number];
   /**
    * This process has recorded that an attempt was interrupted, here or in another process. The status is `retrying` if
@@ -141,9 +141,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
       label: String(label ?? '').slice(0, MAX_LABEL),
       pacer: new Pacer(source, path, this.#poll, clock),
       failed: (error, due, attempt) => {
-        if (this.emit('failed', error, due, attempt)) return true;
+        if (this.emit('failed', error, due, attempt)) return;
         warnOfException(source, path, 'job', `attempt ${attempt} for ${due.toISOString()} failed`, error);
-        return false;
       },
       report: (event, record) => {
         const run = runOf(record);
@@ -154,9 +153,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
 
   /**
    * Participates until `signal` is aborted or the node shuts down, and then resolves when the running job has finished.
-   * `signal` aborts that job at once, and a shutdown only at its timeout.
-   * If the event `failed` has no listener, the failure of a run's last attempt stops `run`, which rejects with its
-   * error.
+   * `signal` aborts that job at once, and a shutdown only at its timeout. A job that fails does not end this.
    */
   async run(
     job: (occurrence: Occurrence, attempt: number) => unknown,

@@ -203,13 +203,6 @@ describe('attempts', () => {
     expect(events).toEqual([...[1, 2, 3].map((n) => ['failed', 'no paper', n]), ['missed', due + EVERY, due + EVERY]]);
   });
 
-  it('end `run` only after the last one if there is no listener', async () => {
-    const { schedule, done } = await start(fail, { attempts: 2 });
-    schedule.removeAllListeners('failed');
-    await expect(sim.run(done)).rejects.toThrow('no paper');
-    expect(await history()).toMatchObject([{ status: 'failed', attempts: 2, error: 'no paper' }]);
-  });
-
   it.each([() => Number.NaN, fail])('continue after a backoff that gives no delay', async (backoff) => {
     await start((_, attempt) => attempt === 1 && fail(), { attempts: 2, backoff });
     await called(2);

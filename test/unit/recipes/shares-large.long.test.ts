@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Clock, Session } from 'zab-ensemble';
 import { json, Partitioner, Schedule, SharedValue, type Term } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
-import { slotOf, slotWork } from '../../../src/recipes/partitioner/slots.ts';
+import { slotOf } from '../../../src/recipes/partitioner/slots.ts';
 import type { Simulator } from '../../../src/testing/simulator.ts';
 
 let sim: Simulator;
@@ -74,17 +74,20 @@ describe('a partitioner with a long list', () => {
     await sim.until(() => last.mine.size === 20);
   });
 
-  it('reports the error of one item while the others of its slot still run', async () => {
-    const [wrong, ending, errors] = [new Error('no'), new AbortController(), [] as unknown[]];
-    const items = list(3000).filter((item) => slotOf(item) === 7);
+  it('restarts a failed item while the others of its slot go on', async () => {
+    const [session, leaving] = [await sim.run(sim.connect({ logger() {} })), new AbortController()];
+    const ofSlot = list(3000).filter((item) => slotOf(item) === 7);
+    const [items, failing] = [[...LONG, ...ofSlot], ofSlot[0]];
+    const signals = new Map(items.map((item): [string, AbortSignal[]] => [item, []]));
     const work = (item: string, { signal }: Term) =>
-      item === items[1] ? Promise.reject(wrong) : new Promise((resolve) => signal.addEventListener('abort', resolve));
-    const term = { token: sim.node(1).tree.lastZxid, signal: ending.signal, lost: ending.signal };
-    const done = slotWork(items, work, (error) => errors.push(error))('7', term);
-    await sim.until(() => errors.length > 0);
-    ending.abort();
-    await done;
-    expect(errors).toEqual([wrong]);
+      signals.get(item)!.push(signal) === 1 && item === failing && Promise.reject(new Error('no'));
+    const done = new Partitioner(session, '/restarts', items).run(work, { signal: leaving.signal });
+    await sim.until(() => signals.get(failing)!.length === 2);
+    expect(ofSlot.length).toBeGreaterThan(1);
+    const states = ofSlot.flatMap((item) => signals.get(item)!.map(({ aborted }) => aborted));
+    expect(states).toEqual([true, ...ofSlot.map(() => false)]);
+    leaving.abort();
+    await sim.run(done);
   });
 
   it('refuses a path that is too long for the locks of its slots', async () => {

@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { EnsembleNode, Session } from 'zab-ensemble';
-import { keepSession, Partitioner, Schedule } from 'zab-ensemble/recipes';
+import { Counter, keepSession, Lock, Partitioner, Schedule, type Term } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
+import { sleep } from '../../../src/io/async/waits.ts';
 import { divide, type Plan } from '../../../src/recipes/partitioner/divide.ts';
 import type { Simulator } from '../../../src/testing/simulator.ts';
 
@@ -90,19 +91,51 @@ describe('a partitioner', () => {
       await sim.run(done);
     }
   });
+});
 
-  it('ends with the error of its work, and leaves its items to the others', async () => {
-    const source = keepSession((signal) => node.openSession({ signal }), { clock: clock() });
-    const wrong = new Error('a mistake of the application');
-    const failing = new Partitioner(source, '/failing', ['a', 'b'], { clock: clock() }).run(() =>
-      Promise.reject(wrong),
-    );
-    await expect(sim.run(failing)).rejects.toBe(wrong);
-    const other = worker('other', ['a', 'b'], '/failing');
-    await sim.until(() => other.mine.size === 2);
-    other.leave();
-    await sim.run(other.done);
+describe('a partitioner whose work or session fails', () => {
+  it('restarts failed work after a growing backoff, and leaves the other items alone', async () => {
+    const lines: string[] = [];
+    const source = await sim.run(sim.connect({ logger: (_, line) => void lines.push(line) }));
+    const leaving = new AbortController();
+    const starts: Record<string, { at: number; term: Term }[]> = { a: [], b: [] };
+    const work = async (item: string, term: Term) => {
+      const count = starts[item].push({ at: sim.now, term });
+      await new Lock(source, `/failing-locks/${item}`).acquire({ fence: term });
+      if (item === 'a' && count === 4) await sleep(clock(), 70_000);
+      if (item === 'a' && count < 5) throw new Error('a mistake of the application');
+    };
+    const done = new Partitioner(source, '/failing', ['a', 'b']).run(work, { signal: leaving.signal });
+    await sim.until(() => starts.a.length === 5, 100_000);
+    expect(starts.a.slice(1).map(({ at }, i) => Math.round((at - starts.a[i].at) / 1000))).toEqual([1, 2, 4, 71]);
+    expect([...starts.a, ...starts.b].map(({ term }) => term.signal.aborted)).toEqual([
+      true,
+      true,
+      true,
+      true,
+      false,
+      false,
+    ]);
+    await expect(sim.run(new Counter(source, '/n').add(1, { fence: starts.a[0].term }))).rejects.toThrow('ENDED_HOLD');
+    expect(lines).toContain('/failing: the work on "a" failed, and restarts in 1000 ms: a mistake of the application');
+    leaving.abort();
+    await sim.run(done);
+    expect(starts.b[0].term.signal.aborted).toBe(true);
     await sim.run(source.close());
+  });
+
+  it('ends at once during a backoff', async () => {
+    const [session, leaving] = [await sim.run(sim.connect({ logger() {} })), new AbortController()];
+    let starts = 0;
+    const work = () => Promise.reject(++starts);
+    const done = new Partitioner(session, '/waiting', ['a']).run(work, { signal: leaving.signal });
+    await sim.until(() => starts === 6);
+    await sim.advance(100);
+    const began = sim.now;
+    leaving.abort();
+    await sim.run(done);
+    expect([starts, sim.now - began < 1000]).toEqual([6, true]);
+    await sim.run(session.close());
   });
 
   it('ends when its session does', async () => {
@@ -151,19 +184,17 @@ describe('a schedule', () => {
     expect(dues.slice(1).map((due, i) => (due - dues[i]) / 10_000)).toEqual([1, 1, 1, 3, 1]);
   });
 
-  it('reports a failed job, and rejects with its error if there is no listener', async () => {
-    const source = keepSession((signal) => node.openSession({ signal }), { clock: clock() });
-    const wrong = new Error('no paper');
-    const schedule = new Schedule(source, '/jobs/failing', { every: 1000, clock: clock() });
+  it('goes on after a failed job, which it reports to its listener or else to the log', async () => {
     const told: unknown[] = [];
-    const listener = (error: unknown) => told.push(error);
-    schedule.on('failed', listener);
-    const done = schedule.run(() => Promise.reject(wrong));
-    done.catch(() => {});
-    await sim.until(() => told.length === 2);
-    schedule.off('failed', listener);
-    await expect(sim.run(done)).rejects.toBe(wrong);
-    expect(told).toEqual([wrong, wrong]);
+    const source = await sim.run(sim.connect({ logger: (level, line) => level === 'warn' && told.push(line) }));
+    const [wrong, leaving] = [new Error('no paper'), new AbortController()];
+    const schedule = new Schedule(source, '/jobs/failing', { every: 1000 }).once('failed', (error) => told.push(error));
+    let runs = 0;
+    const done = schedule.run(() => ++runs && Promise.reject(wrong), { signal: leaving.signal });
+    await sim.until(() => runs === 5);
+    leaving.abort();
+    await sim.run(done);
+    expect(told).toEqual([wrong, expect.stringMatching(/attempt 1 for \S+ failed: no paper/)]);
     await sim.run(source.close());
   });
 

@@ -1,0 +1,37 @@
+import { show } from '../../base/validation/values.ts';
+import { LightSignal } from '../../io/async/abort.ts';
+import { anySignal, sleep } from '../../io/async/waits.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { exponential } from '../runtime/attempts.ts';
+import { fenceOfCall } from '../runtime/fence.ts';
+import { warnOfException } from '../runtime/warnings.ts';
+import type { Work } from './item-works.ts';
+
+/** Work that has run for this long before its failure is restarted as after a first one, in ms. */
+const HEALTHY = 60_000;
+
+/**
+ * Calls `work` again after a backoff whenever it throws. The item keeps its lock, because the other items of a slot
+ * share that. Each call has its own signals and fence instead, so whatever a failed call has left behind ends with it.
+ */
+export function restarting(work: Work, source: object, path: string, clock: Clock): Work {
+  return async (item, term) => {
+    for (let failures = 0; !term.signal.aborted; ) {
+      const [began, failed] = [clock.now(), new LightSignal()];
+      const [ending, loss] = [term.signal, term.lost].map((signal) => anySignal([signal, failed.signal]));
+      const fence = fenceOfCall(term);
+      try {
+        return await work(item, { token: fence.token, signal: ending.signal, lost: loss.signal });
+      } catch (error) {
+        if (term.signal.aborted) return;
+        failed.abort(error);
+        fence.end();
+        for (const { unsubscribe } of [ending, loss]) unsubscribe();
+        failures = clock.now() - began < HEALTHY ? failures + 1 : 1;
+        const delay = exponential(failures);
+        warnOfException(source, path, 'job', `the work on ${show(item)} failed, and restarts in ${delay} ms`, error);
+        await sleep(clock, delay, term.signal).catch(() => {});
+      }
+    }
+  };
+}
