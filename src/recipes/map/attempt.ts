@@ -4,7 +4,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import type { Completion } from '../queues/delivery.ts';
 import { indexPath } from '../queues/ids.ts';
 import { type Batch, bytesOf, type QueuePart } from '../queues/puts.ts';
-import { lookupsIn, type QueueStep } from '../queues/transacted.ts';
+import { lookupsIn, type QueueStep, withHeld } from '../queues/transacted.ts';
 import { queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import type { Answer } from '../runtime/writer/write-call.ts';
@@ -39,7 +39,10 @@ export class Attempt implements Journal {
     this.#stepsBefore = this.steps.length;
     this.#bytesBefore = this.bytes;
     try {
-      return { value: body(this) };
+      const value = body(this);
+      if (this.steps.length > this.#stepsBefore + 1)
+        for (const step of withHeld(this.steps.splice(this.#stepsBefore))) this.steps.push(step);
+      return { value };
     } catch (error) {
       const lookups = lookupsIn(this.steps.slice(this.#stepsBefore));
       this.#undoWrites();

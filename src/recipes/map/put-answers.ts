@@ -2,14 +2,13 @@ import { badArgument } from '../../client/session/arguments.ts';
 import type { Claim } from '../queues/claim.ts';
 import { indexPath } from '../queues/ids.ts';
 import type { QueuePart } from '../queues/puts.ts';
-import { warn } from '../runtime/warnings.ts';
 
 /*
  * `tx.put` says at once whether its id is free, but only the plan can look that up. So the first run of a function is
  * told that it is. If the plan finds otherwise, the function runs again with what was found.
  */
 
-/** The lookup of a delivery's own id changes only when its `keepId` ends, or with what the function does. */
+/** The lookup of a delivery's own id changes only with what the function does. */
 const MAX_CHANGES = 4;
 
 /** What the puts of one transaction are told about their ids. An id is known by the path of its index. */
@@ -38,22 +37,9 @@ export class PutAnswers {
   }
 
   /** A function that completes a job only if its id is in use frees that id, and so contradicts every answer. */
-  checkCompletion(claim: Claim): void {
-    if (this.#changesOf(claim) > MAX_CHANGES)
-      throw badArgument('tx.done must not depend on a tx.put of the same id', claim.path);
-  }
-
-  /** A job that queues itself again would otherwise end in silence, in a program that ignores the answer. */
-  warnIfSkipped(completed: Claim): void {
-    if (this.#changesOf(completed) % 2 === 0) return;
-    const { context, callerId = '', path } = completed;
-    const what = `the job ${JSON.stringify(callerId.slice(0, 100))} is not queued again, because its keepId has not passed`;
-    warn(context.session, `requeue ${context.parents.entries}`, `${path}: ${what}`);
-  }
-
-  /** Zero unless the current run has put the id of this element. */
-  #changesOf({ context, callerId }: Claim): number {
+  checkCompletion({ context, callerId, path }: Claim): void {
     const index = callerId === undefined ? '' : indexPath(context.parents, callerId);
-    return this.#asked.has(index) ? (this.#changes.get(index) ?? 0) : 0;
+    if (this.#asked.has(index) && (this.#changes.get(index) ?? 0) > MAX_CHANGES)
+      throw badArgument('tx.done must not depend on a tx.put of the same id', path);
   }
 }

@@ -106,7 +106,6 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
       const result = body(tx);
       const { completed, grown } = tx.#life;
       if (completed !== undefined && grown !== undefined) checkRoomForResult(parts.source(), grown);
-      if (completed !== undefined) answers.warnIfSkipped(completed);
       return result;
     } finally {
       tx.#life.isOver = true;

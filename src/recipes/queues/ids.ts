@@ -92,13 +92,17 @@ export const ownLink = (found: Link | undefined, czxid: Long | undefined): Link 
 
 /**
  * Looks an id up at the session's server. `now` is the ensemble's time, if the caller knows it. The elements at the
- * paths in `completed` count as gone.
+ * paths in `completed` count as gone. The caller itself completes the one at `held`, which frees even a kept id.
  */
 export async function inspectId(
   context: QueueContext,
   id: string,
   signal?: AbortSignal,
-  { now, completed }: { readonly now?: number; readonly completed?: readonly string[] } = {},
+  {
+    now,
+    completed,
+    held,
+  }: { readonly now?: number; readonly completed?: readonly string[]; readonly held?: string } = {},
 ): Promise<IdState> {
   const { session, parents } = context;
   const path = indexPath(parents, id);
@@ -111,7 +115,7 @@ export async function inspectId(
     const paths = element === undefined ? [] : [element, tagPath(parents, element)];
     const [stat, tag] = await Promise.all(paths.map((one) => statOf(context, one, signal)));
     if (element !== undefined && ownLink(found, stat?.czxid)) {
-      if (!completed?.includes(element))
+      if (element !== held && !completed?.includes(element))
         return { isFree: false, operations: [{ type: 'check', path: element }], link: found };
       // The same transaction completes the element that has this id, which deletes the link and frees the id.
       if (keep === 0) return { isFree: true, operations: [] };
@@ -119,7 +123,8 @@ export async function inspectId(
     // The element might have moved since the index was read.
     if (!(await statOf(context, path, signal))?.mzxid.equals(index.mzxid)) continue;
     const isTagged = element !== undefined && ownLink(found, tag?.czxid);
-    const isKept = keep > 0 && (now ?? (await readTime())) < index.ctime + keep;
+    const isKept =
+      keep > 0 && (held === undefined || element !== held) && (now ?? (await readTime())) < index.ctime + keep;
     const znodes = isTagged ? [{ path: tagPath(parents, element) }, { path }] : [{ path, version: index.version }];
     return { isFree: !isKept, operations: znodes.map((znode) => ({ type: isKept ? 'check' : 'delete', ...znode })) };
   }

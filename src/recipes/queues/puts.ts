@@ -40,7 +40,7 @@ export interface Batch {
   readonly id?: CallerId;
   /** The paths of the elements that the same transaction completes first. They leave their ids and their room. */
   readonly completed?: readonly string[];
-  /** For a lookup: the element with its id, if the caller holds that and would have completed it. */
+  /** The element with its id, if the same call completes that, or would have if its function had not thrown. */
   readonly held?: string;
   /** Takes whether the id is free, and returns whether the caller was told the same. */
   readonly confirm?: (isFree: boolean) => boolean;
@@ -108,12 +108,7 @@ export async function planPuts(
   const hasIds = batches.some(({ id }) => id !== undefined);
   if (hasIds) await sweepIdsIfDue(context, signal);
   const states = hasIds
-    ? await Promise.all(
-        batches.map(
-          ({ id, completed, held }) =>
-            id && inspectId(context, id.id, signal, { completed: held ? [held] : completed }),
-        ),
-      )
+    ? await Promise.all(batches.map((batch) => batch.id && inspectId(context, batch.id.id, signal, batch)))
     : [];
   const storedIds = new Set<string>();
   const deferredIds = new Set<string>();

@@ -21,15 +21,21 @@ interface PutStep {
 
 export type QueueStep = Completion | PutStep;
 
-/** What remains of the steps of a function that has thrown: its error can depend on whether their ids are in use. */
-export function lookupsIn(steps: readonly QueueStep[]): PutStep[] {
+/** The steps of one call, whose puts know if it completes the element with their id. */
+export function withHeld(steps: readonly QueueStep[]): QueueStep[] {
   const own = steps.find((step) => 'claim' in step)?.claim;
-  return steps.flatMap((step) => {
-    if ('claim' in step || step.batch.id === undefined) return [];
-    const isOwn = own?.callerId === step.batch.id.id && own.context.parents.entries === step.queue.parents.entries;
-    return { queue: step.queue, batch: { ...step.batch, elements: [], held: isOwn ? own.path : undefined } };
+  return steps.map((step) => {
+    if ('claim' in step || own?.callerId === undefined) return step;
+    const isOwn = own.callerId === step.batch.id?.id && own.context.parents.entries === step.queue.parents.entries;
+    return isOwn ? { queue: step.queue, batch: { ...step.batch, held: own.path } } : step;
   });
 }
+
+/** What remains of the steps of a function that has thrown: its error can depend on whether their ids are in use. */
+export const lookupsIn = (steps: readonly QueueStep[]): PutStep[] =>
+  withHeld(steps).flatMap((step) =>
+    'claim' in step || step.batch.id === undefined ? [] : { queue: step.queue, batch: { ...step.batch, elements: [] } },
+  );
 
 export interface PlannedSteps {
   readonly operations: readonly MultiOperation[];

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { QUEUE } from '../../base/model/recipe-names.ts';
 import { LongMap } from '../../base/util/long-map.ts';
 import { ZNODE_BYTES } from '../footprint.ts';
 import type { Outstanding } from '../outstanding.ts';
@@ -27,11 +28,28 @@ const FORWARD: Right = { account: 'excess' };
 /** Results can stay for ever. The wide margin leaves room to pipelines, also when one leader after another grants it. */
 const RESULT: Right = { account: 'excess', margin: 7 };
 
-/** The right of a job of `queue` to store `stored` bytes, which is `excess` more than it frees. */
-function rightToExceed(changes: readonly Change[], queue: string, stored: number, excess: number): Right | undefined {
-  const queues = changes.flatMap(({ path, bytes }) => (bytes > 0 ? (queueOfElement(path) ?? []) : []));
-  if (queues.some((other) => other !== queue)) return excess <= FORWARD_BYTES ? FORWARD : undefined;
-  return queues.length === 0 && stored <= SMALL_RESULT ? RESULT : undefined;
+/** What a job stores, in one transaction or in several. */
+interface Stored {
+  readonly bytes: number;
+  /** How many elements it puts into its own queue. */
+  readonly successors: number;
+}
+
+const NOTHING: Stored = { bytes: 0, successors: 0 };
+
+/** What a job of `queue` has stored after these `changes`, which add `bytes`. */
+function storedWith(before: Stored, queue: string, changes: readonly Change[], bytes: number): Stored {
+  const puts = changes.filter((one) => one.bytes > 0 && queueOfElement(one.path) === queue);
+  return { bytes: before.bytes + bytes, successors: before.successors + puts.length };
+}
+
+/** The right of a job of `queue` to store `excess` more than it frees. */
+function rightToExceed(changes: readonly Change[], queue: string, stored: Stored, excess: number): Right | undefined {
+  const puts = changes.flatMap(({ path, bytes }) => (bytes > 0 && queueOfElement(path) !== undefined ? path : []));
+  if (puts.some((path) => queueOfElement(path) !== queue)) return excess <= FORWARD_BYTES ? FORWARD : undefined;
+  // One successor takes the place of the job's element. More would make the queue grow, and a dead letter is none.
+  if (stored.successors > 1 || puts.some((path) => path.startsWith(`${queue}/${QUEUE.deadLetters}/`))) return undefined;
+  return (stored.successors === 1 ? excess : stored.bytes) <= SMALL_RESULT ? RESULT : undefined;
 }
 
 export interface Advance extends Right {
@@ -56,7 +74,7 @@ export class Advances {
   readonly #borrowers = new LongMap<Borrower>();
   /** The borrower that holds each claim, and what was taken with its announcement. */
   readonly #holders = new Map<string, Borrower>();
-  readonly #taken = new Map<string, number>();
+  readonly #taken = new Map<string, Stored>();
   readonly #announced = new LongMap<string>();
 
   constructor(out: Outstanding) {
@@ -74,15 +92,16 @@ export class Advances {
     // A completion has already counted its element, so all that it adds is an excess.
     const completed = changes.map(({ path }) => claimAt(path)).find(Boolean);
     if (completed !== undefined) {
-      const right = rightToExceed(changes, completed.queue, sumOf(changes.filter((one) => one.bytes > 0)), bytes);
+      const stored = storedWith(NOTHING, completed.queue, changes, sumOf(changes.filter((one) => one.bytes > 0)));
+      const right = rightToExceed(changes, completed.queue, stored, bytes);
       return right && { ...right, take: () => {} };
     }
     const claim = this.#announced.get(session);
     if (claim !== undefined) {
-      const taken = (this.#taken.get(claim) ?? 0) + bytes;
       const job = this.#jobAt(claim);
       if (job === undefined || !this.#out.has(claim)) return undefined;
-      const excess = taken - job.bytes;
+      const taken = storedWith(this.#taken.get(claim) ?? NOTHING, job.queue, changes, bytes);
+      const excess = taken.bytes - job.bytes;
       const right = excess > 0 ? rightToExceed(changes, job.queue, taken, excess) : ADVANCE;
       return right && { ...right, take: () => this.#taken.set(claim, taken) };
     }

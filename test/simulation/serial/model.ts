@@ -11,6 +11,8 @@ interface Entry {
   readonly lifetime?: Lifetime;
   /** Whether `expire` has given the value a further version. */
   readonly isRenewed?: boolean;
+  /** For a kept id: the call that has completed its element, and alone can put it again. */
+  readonly completedBy?: Call;
 }
 
 interface Element extends Put {
@@ -99,8 +101,8 @@ function applyToQueue(state: State, step: QueueStep, call: Call): State | false 
   switch (step.op) {
     case 'put': {
       const { on: queue, value, priority, id, keepId, result } = step;
-      if (id !== undefined && (state.keys[keptId(step)] || elements.some((other) => other.id === id)))
-        return result !== true && state;
+      const isKept = state.keys[keptId(step)] !== undefined && state.keys[keptId(step)]?.completedBy !== call;
+      if (id !== undefined && (isKept || elements.some((other) => other.id === id))) return result !== true && state;
       const all = [...state.elements, { queue, value, priority, id, call }].sort((a, b) => a.call.start - b.call.start);
       const kept = keepId ? { value: 'kept', lifetime: lifetimeOf(call, keepId) } : undefined;
       return result !== false && withKey({ ...state, elements: all }, keptId(step), kept);
@@ -119,8 +121,11 @@ function applyToQueue(state: State, step: QueueStep, call: Call): State | false 
       return free.length === 0 && state;
     case 'holds':
       return held !== undefined && state;
-    case 'done':
-      return held !== undefined && replaced(state, held);
+    case 'done': {
+      if (held === undefined) return false;
+      const key = keptId({ on: step.on, id: held.id });
+      return withKey(replaced(state, held), key, state.keys[key] && { ...state.keys[key], completedBy: call });
+    }
     case 'release':
       return held === undefined ? state : replaced(state, held, { ...held, hold: undefined });
   }

@@ -80,6 +80,36 @@ it.each(STORES)(
   },
 );
 
+it.each(
+  ['tx.done', 'separate writes', 'the put first'].flatMap((how) =>
+    [10, 5000].flatMap((size) =>
+      (how === 'tx.done' ? [undefined, 0, 60_000] : [undefined]).map((keep) => [how, size, keep]),
+    ),
+  ) as [string, number, number?][],
+)(
+  'a chain of jobs stores a result and a successor with %s, of %i bytes and with keepId %s',
+  async (how, size, keepId) => {
+    const { sim, session, jobs, results, failures, work } = await full([]);
+    const options = keepId === undefined ? {} : { id: 'chain', keepId };
+    await sim.run(async () => {
+      await session.delete('/padding');
+      await jobs.put(x(size), options);
+      await fillUp(session);
+    });
+    let runs = 0;
+    work(async (job) => {
+      const [key, next] = [`${runs}`, x(size)];
+      if (++runs > 20) return;
+      if (how === 'tx.done')
+        await results.transaction((tx) => [tx.set(key, 'ok'), tx.put(jobs, next, options), tx.done(job)]);
+      else if (how === 'the put first') await jobs.put(next).then(() => results.set(key, 'ok'));
+      else await results.set(key, 'ok').then(() => jobs.put(next));
+    });
+    await sim.until(() => runs > 20 || failures.length > 0);
+    expect([results.size, failures]).toEqual([20, []]);
+  },
+);
+
 it.each(STORES)('jobs of 100 KB store almost as much with %s', async (_, store) => {
   const bed = await full(Array(3).fill(x(100_000)));
   bed.work((job) => store(bed, job, x(99_000)), { concurrency: 3 });

@@ -318,9 +318,9 @@ describe('a job that times out', () => {
 
 describe('tx.put', () => {
   async function open() {
-    const { lines, session } = await loggedSession();
+    const session = await run(bed.sim.connect());
     const map = await run(SharedMap.open(session, '/map', { codec: int }));
-    return { lines, map, queue: new Queue(session, PATH, { codec: text }) };
+    return { map, queue: new Queue(session, PATH, { codec: text }) };
   }
   const id = 'device-7';
 
@@ -345,19 +345,26 @@ describe('tx.put', () => {
     await expect(run(ask())).rejects.toBe(false);
   });
 
-  it.each([
-    [0, true],
-    [60_000, false],
-  ])('says whether a job with a keepId of %i ms has queued itself again', async (keepId, isStored) => {
-    const { lines, map, queue } = await open();
-    await run(queue.put('a', { id, keepId }));
+  it.each([0, 60_000])('lets a job with a keepId of %i ms queue itself again', async (keepId) => {
+    const { map, queue } = await open();
+    await run(queue.put('0', { id, keepId }));
+    for (const step of ['1', '2', '3']) {
+      const job = await run(queue.take());
+      const [put, done] = [(tx) => tx.put(queue, step, { id, keepId }), (tx) => tx.done(job)];
+      const requeue = map.transaction((tx) => (step === '2' ? [put(tx), done(tx)] : [done(tx), put(tx)]));
+      expect(await run(requeue)).toContain(true);
+    }
+    expect(await run(queue.run(({ value }) => value))).toBe('3');
+    expect(await run(queue.put('again', { id }))).toBe(keepId === 0);
+  });
+
+  it('keeps the id of a job from another call in the same transaction', async () => {
+    const { map, queue } = await open();
+    await run(queue.put('a', { id, keepId: 60_000 }));
     const job = await run(queue.take());
-    const requeue = map.transaction((tx) => {
-      tx.done(job);
-      return tx.put(queue, 'a', { id });
-    });
-    expect([await run(requeue), (await run(queue.counts())).entries]).toEqual([isStored, Number(isStored)]);
-    expect(lines.some((line) => line.includes('is not queued again'))).toBe(!isStored);
+    const done = map.transaction((tx) => void [tx.set('k', 1), tx.done(job)]);
+    const repeated = map.transaction((tx) => tx.set('k', 2) ?? tx.put(queue, 'a', { id }));
+    expect(await run(Promise.all([done, repeated]))).toEqual([undefined, false]);
   });
 
   it('refuses a function that contradicts every answer', async () => {

@@ -125,8 +125,19 @@ test('a small job can store a result of up to 1 KiB, before its completion or wi
     0,
     Err.quotaExceeded,
   ]);
-  err(multi(check(claim(2), -1)));
-  expect(err(create(element(3), data(11)))).toBe(Err.quotaExceeded);
+});
+
+test('a job can exceed its element by 1 KiB with one successor, and not at all with two', () => {
+  const { err } = full(2, 5000);
+  const length = 1024 - 128 - result(0, 0).path.length;
+  const step = (...puts: MultiOp[]) => err(multi(...done(0), ...puts));
+  for (const i of [0, 1]) err(take(i));
+  expect(step(create(element(2), data(5000)), create(element(3), data(1)))).toBe(Err.quotaExceeded);
+  const withResult = (bytes: number) => step(create(element(2), data(5000)), result(0, bytes));
+  expect([length + 1, length].map(withResult)).toEqual([Err.quotaExceeded, 0]);
+  err(multi(check(claim(1), -1)));
+  const writes = [create(element(4), data(5000)), create(element(5), data(1)), result(1, length), result(2, 1)];
+  expect(writes.map(err)).toEqual([0, Err.quotaExceeded, 0, Err.quotaExceeded]);
 });
 
 test('small results leave room for pipelines and bookkeeping, however often the leader changes', () => {
