@@ -13,6 +13,7 @@ import {
   SharedValue,
   text,
 } from 'zab-ensemble/recipes';
+import { detached } from '../../../src/base/util/detached.ts';
 import { sleep } from '../../../src/io/async/waits.ts';
 import { aborted } from './activities.ts';
 import { countCalls, PATH, QueueBed } from './queue-bed.ts';
@@ -86,9 +87,12 @@ describe('a write in the context of a job', () => {
   it.each<[string, Handler]>([
     ['tx.done', (status, job) => status.transaction((tx) => [tx.set('order', 'late'), tx.done(job)])],
     ['done', (_, job) => job.done([{ type: 'create', path: '/status/order' }])],
-  ])('with %s is refused during the backoff after the timeout', async (_, complete) => {
+  ])('with %s is refused during the backoff after the timeout, even without that context', async (_, complete) => {
     const options = { attempts: 2, timeout: 500, backoff: () => pause(30_000).then(() => 0) };
-    const { result } = await start((status, job) => pause(1000).then(() => complete(status, job)), options);
+    const { result } = await start(
+      (status, job) => pause(1000).then(() => detached(() => complete(status, job))),
+      options,
+    );
     expect([await run(outcomeOf(result)), await stored()]).toEqual(['ENDED_HOLD', undefined]);
   });
 });

@@ -104,12 +104,12 @@ export const mutants: readonly RecipeMutant<never>[] = [
     seeds: 100,
   },
   {
-    name: 'serial: a job that has timed out can still send its completion',
-    why: 'its result replaces that of the next holder of its lock',
+    name: 'serial: a lock is handed over in memory however its job has ended',
+    why: 'the next holder misses the result of a job that has timed out during its tx.done',
     plan: 'recipes',
-    file: 'src/recipes/queues/delivery.ts',
-    find: 'this.#isOver || this.#hasFailed || claim.isLost',
-    replace: 'this.#isOver || claim.isLost',
+    file: 'src/recipes/locks/hold.ts',
+    find: 'isClean && [this.#unseen, ...(this.#tie?.unseen ?? [])]',
+    replace: '[this.#unseen]',
     seeds: 100,
   },
   {

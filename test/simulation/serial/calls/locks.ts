@@ -85,7 +85,7 @@ export async function underLock(caller: Caller): Promise<void> {
 export async function inJob(caller: Caller): Promise<void> {
   const { instance, stage, chance } = caller;
   const [[map], value] = [caller.maps, caller.unique()];
-  const queue = new Queue(instance.session, `${stage.root}/job-${value}`, { codec: text });
+  const queue = new Queue(instance.session, `${stage.root}/jobs-${instance.name}`, { codec: text });
   await queue.put(value).catch((error) => stage.mix.endsSessions || Promise.reject(error));
   await using job = (await queue.tryTake()) as ElementDelivery<string> | undefined;
   if (job === undefined) return;
