@@ -24,8 +24,8 @@ export class GrowthLimit {
   readonly #tree: ZnodeTree;
   readonly #out: Outstanding;
   readonly #budget: () => number;
-  #reserve = new Reserve();
-  #advances: Advances;
+  readonly #reserve = new Reserve();
+  readonly advances: Advances;
   /** The footprint after everything proposed. */
   #size: number;
   /** An earlier transaction and the footprint that was predicted for it, to correct what a prediction omits. */
@@ -41,17 +41,13 @@ export class GrowthLimit {
     this.#tree = tree;
     this.#out = out;
     this.#budget = budget;
-    this.#advances = new Advances(out);
+    this.advances = new Advances(out);
     this.#size = footprintOf(tree);
   }
 
   /** The net growth of the current transaction so far, in bytes. */
   get growth(): number {
     return this.#growth;
-  }
-
-  get advances(): Advances {
-    return this.#advances;
   }
 
   created(path: string, data: Octets | null, acl: readonly Acl[], how: Creation, parent: PendingZnode): void {
@@ -97,7 +93,7 @@ export class GrowthLimit {
     const isAdmitted = fits || this.#book(session, budget, isForced);
     if (isAdmitted) {
       this.#size += this.#growth;
-      this.#advances.accepted(session, this.#changes);
+      this.advances.accepted(session, this.#changes);
     }
     this.rollBack();
     return isAdmitted;
@@ -126,7 +122,7 @@ export class GrowthLimit {
     } else if (right !== undefined && allows(right)) {
       charges.push({ account: right.account, bytes: bytes - room });
     } else if (!isForced) {
-      const advance = this.#advances.offer(session, changes, bytes);
+      const advance = this.advances.offer(session, changes, bytes);
       if (advance === undefined || !allows(advance)) return false;
       advance.take();
       charges.push({ account: advance.account, bytes: bytes - room });
@@ -159,14 +155,6 @@ export class GrowthLimit {
   applied(zxid: Long): void {
     if (this.#checkpoint === null || compareZxid(zxid, this.#checkpoint) < 0) return;
     this.#size += footprintOf(this.#tree) - this.#predicted;
-    this.#checkpoint = null;
-  }
-
-  reset(): void {
-    this.rollBack();
-    this.#reserve = new Reserve();
-    this.#advances = new Advances(this.#out);
-    this.#size = footprintOf(this.#tree);
     this.#checkpoint = null;
   }
 }

@@ -61,7 +61,7 @@ export class PendingZnode {
 export class Outstanding {
   readonly #tree: ZnodeTree;
   readonly #digest: boolean;
-  #changes = new TransientMap<string, PendingZnode>();
+  readonly #changes = new TransientMap<string, PendingZnode>();
   /**
    * The entries of `#changes` by parent path, maintained from the first query for children until everything is applied.
    */
@@ -327,15 +327,5 @@ export class Outstanding {
       head = 0;
     }
     this.#head = head;
-  }
-
-  reset(): void {
-    this.#changes = new TransientMap();
-    this.#created.clear();
-    this.#byParent = null;
-    this.#queue = [];
-    this.#zxids = [];
-    this.#head = 0;
-    this.#undo = null;
   }
 }

@@ -23,11 +23,6 @@ export class Owners {
     return new Set(this.#ttls);
   }
 
-  /** Number of sessions that own znodes. */
-  get sessionCount(): number {
-    return this.#ephemerals.size;
-  }
-
   of(session: Long): ReadonlySet<number> | undefined {
     return this.#ephemerals.get(session);
   }

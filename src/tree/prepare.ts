@@ -222,15 +222,6 @@ export class Preparer {
     }
   }
 
-  /** Forgets everything outstanding, so only the tree counts. */
-  reset(): void {
-    this.#out.reset();
-    this.#usage?.reset();
-    this.#limit?.reset();
-    this.#sessions.clear();
-    this.#sessionQueue.clear();
-  }
-
   /** Whether the deletion of the znode at this inner path has been prepared and not yet applied. */
   isDeleted(path: string): boolean {
     return this.#out.isDeleted(path);

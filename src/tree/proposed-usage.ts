@@ -70,12 +70,6 @@ export class ProposedUsage {
     for (const addition of additions) this.#sum(addition, 1);
   }
 
-  reset(): void {
-    this.keep();
-    this.#additions.clear();
-    this.#sums.clear();
-  }
-
   #sum({ path, bytes, count }: UsageDelta, sign: 1 | -1): void {
     const on = this.#tree.quotas.covering(path);
     if (on === null) return;

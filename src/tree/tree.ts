@@ -304,15 +304,9 @@ export class ZnodeTree {
   }
 
   /**
-   * Znodes that the leader's cleaner should delete (docs/internals/protocol/znodes.md#types): containers that
-   * had children and have none, expired TTL znodes. `now` as the leader's wall clock, ms.
+   * Whether the leader's cleaner should delete a znode (docs/internals/protocol/znodes.md#types): a container that had
+   * children and has none, or an expired TTL znode. `now` is the leader's wall clock, in ms.
    */
-  cleanupCandidates(now: number): string[] {
-    const out: string[] = [];
-    for (const slot of this.owners.disposable()) if (this.isCleanable(slot, now)) out.push(this.table.path(slot));
-    return out;
-  }
-
   isCleanable(slot: number, now: number): boolean {
     const words = this.table.words(slot);
     return words[CHILDREN] === 0 && isDisposable(words, now);

@@ -93,7 +93,7 @@ export class Monkey {
       case 2:
         return { op: 14, ops: Array.from({ length: 1 + this.#random(4) }, () => this.#op()) };
       case 3: {
-        const path = this.#one(rig.tree.cleanupCandidates(rig.time).concat(this.#path()));
+        const path = this.#one(rig.cleanable().concat(this.#path()));
         return { op: 20, path };
       }
       case 4:

@@ -165,15 +165,6 @@ describe('requests see what is outstanding', () => {
     rig.run(create('/p/other'));
     expect(name()).toBe('/p/s-0000000005');
   });
-
-  it('forgets outstanding changes on reset', () => {
-    const rig = new Rig();
-    rig.propose(create('/p'));
-    rig.propose({ op: -10, timeout: 1 }, session(3));
-    rig.preparer.reset();
-    expect(rig.preparer.isOpen(session(3))).toBe(false);
-    expect(rig.propose(set('/p', 'x')).body).toEqual({ type: -1, err: Err.noNode });
-  });
 });
 
 describe('a closing session', () => {
@@ -362,9 +353,9 @@ describe('cleaning', () => {
     rig.run(ttl('/long', 1e9));
     rig.run(ttl('/parent', 30));
     rig.run(create('/parent/c'));
-    expect(rig.tree.cleanupCandidates(rig.time)).toEqual(['/used']);
+    expect(rig.cleanable()).toEqual(['/used']);
     rig.time += 50;
-    expect(rig.tree.cleanupCandidates(rig.time)).toEqual(['/used', '/short']);
+    expect(rig.cleanable()).toEqual(['/used', '/short']);
     expect(rig.err({ op: 20, path: '/used' }, owner)).toBe(Err.badArguments);
     expect(rig.err({ op: 20, path: '/used' })).toBe(0);
     expect(rig.log.at(-1)?.header.type).toBe(20);

@@ -75,7 +75,7 @@ test('jobs finish after the budget has fallen, even if the larger reserve was in
 test('a new leader grants no second reserve', () => {
   const { rig, budget, err } = full(1, 10_000);
   for (let i = 0; i < 500; i++) {
-    if (i % 50 === 0) rig.preparer.reset();
+    if (i % 50 === 0) rig.changeLeader();
     expect(err(take(0))).toBe(0);
     err(result(i, 9000));
     err(del(claim(0)));
@@ -149,7 +149,7 @@ test('small results leave room for pipelines and bookkeeping, however often the 
     const forwarded = `/next/entries/${name(0)}`;
     expect(err(multi(...done(job++), create(forwarded, data(1000))))).toBe(0);
     expect([err(del(forwarded)), err(create(`/blank-${leaders}`, { data: null }))]).toEqual([0, 0]);
-    rig.preparer.reset();
+    rig.changeLeader();
   }
   expect(job).toBeGreaterThan(300);
   expect(footprintOf(rig.tree)).toBeLessThan(budget.bytes + MIB / 2);

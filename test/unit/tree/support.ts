@@ -36,7 +36,8 @@ export const setAcl = (path: string, acl: readonly Acl[] | null, version = -1): 
  */
 export class Rig {
   readonly tree: ZnodeTree;
-  readonly preparer: Preparer;
+  preparer: Preparer;
+  readonly #options: PrepareOptions;
   readonly log: Txn[] = [];
   counter = 0;
   time = 1_700_000_000_000;
@@ -44,7 +45,21 @@ export class Rig {
 
   constructor(options: PrepareOptions = {}, tree = new ZnodeTree({ digest: true })) {
     this.tree = tree;
+    this.#options = options;
     this.preparer = new Preparer(tree, options);
+  }
+
+  /** A new leader knows only the tree. */
+  changeLeader(): void {
+    this.preparer = new Preparer(this.tree, this.#options);
+  }
+
+  /** The paths that the leader's cleaner would delete now. */
+  cleanable(): string[] {
+    const { tree, time } = this;
+    return [...tree.owners.disposable()]
+      .filter((slot) => tree.isCleanable(slot, time))
+      .map((slot) => tree.table.path(slot));
   }
 
   propose(record: WriteRequest, from: Long = SERVER, auth: readonly Id[] = []): Txn {

@@ -48,5 +48,5 @@ test('a round continues while its znodes are deleted and others are created', ()
     rig.run(ttl(`/new${part}`, 1e9));
   }
   expect(rig.tree.nodeCount).toBeGreaterThan(ZNODES - 1200);
-  expect(rig.tree.cleanupCandidates(rig.time)).toEqual([]);
+  expect(rig.cleanable()).toEqual([]);
 });
