@@ -212,39 +212,34 @@ export class Worker<T> {
 
   /** Rejects only with errors that would recur for every element. */
   async #process(claim: Claim, stop: AbortSignal): Promise<void> {
+    const record = (write: Promise<void>): Promise<void> => awaitRecord(claim.context.session, write, stop);
     try {
-      if (stop.aborted) return await awaitRecord(claim.context.session, claim.giveBack(), stop);
+      if (stop.aborted) return await record(claim.giveBack());
       // Decode first: a worker that can decode the element might allow it more attempts.
       const decoded = this.#host.decode(claim);
-      if ('leaving' in decoded) return await awaitRecord(claim.context.session, decoded.leaving, stop);
-      if (claim.attempts >= this.#attempts)
-        return await this.#move(claim, this.#host.deadLetter(claim, failure(claim.attempts, NO_RESULT)), stop);
+      if ('leaving' in decoded) return await record(decoded.leaving);
+      if (claim.attempts >= this.#attempts) {
+        const moving = this.#host.deadLetter(claim, failure(claim.attempts, NO_RESULT));
+        await record(moving);
+        // Without a quorum the move continues in the background.
+        return void moving.catch(() => claim.abandon());
+      }
       if (!claim.isPrepaid || !mayHoldNow(claim.context.session))
         await awaitOutcome(claim, stop, (signal) => prepare(claim, signal));
       if (claim.isLost) throw claim.lost.reason;
-      if (stop.aborted) return await awaitRecord(claim.context.session, claim.giveBack(), stop);
+      if (stop.aborted) return await record(claim.giveBack());
       claim.isPrepaid = false;
       await this.#attempt(claim, new ElementDelivery(claim, decoded.value, this.#host.setAside, stop));
     } catch (error) {
       if (isTooLarge(error)) return this.#park(claim, error);
       if (isDueToSpace(error)) {
         await this.#awaitSpace('move an element', error, stop, this.#shortage.delayOf(claim));
-        return await awaitRecord(
-          claim.context.session,
-          claim.giveBack().catch(() => {}),
-          stop,
-        );
+        return await record(claim.giveBack().catch(() => {}));
       }
       const isFatal = !isInterruption(error, claim);
       claim.abandon();
       if (isFatal) throw error;
     }
-  }
-
-  /** Waits for the move of an element whose handler has not run. Without a quorum it continues in the background. */
-  async #move(claim: Claim, moving: Promise<void>, stop: AbortSignal): Promise<void> {
-    await awaitRecord(claim.context.session, moving, stop);
-    moving.catch(() => claim.abandon());
   }
 
   async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
