@@ -17,12 +17,12 @@ import { type LogReading, RunLog } from './run-log.ts';
 import {
   ABANDONED,
   type AttemptResult,
+  missedBetween,
   type OpenRun,
   type RunHistory,
   type RunRecord,
   recordsOf,
   refunded,
-  spanOf,
   trimmed,
   withOutcome,
   withResult,
@@ -78,10 +78,9 @@ export class Runner {
     const { signal } = this.#term;
     while (!signal.aborted) {
       const found = await this.#read(signal);
-      const { open, through } = found.history;
+      const { open } = found.history;
       if (open?.status === 'running') await this.#takeOver(found, open);
       else if (open !== undefined) await this.#retry(found, open);
-      else if (through !== 0 && through !== found.last) await this.#catchUp(found);
       else await this.#advance(found);
     }
   }
@@ -94,13 +93,6 @@ export class Runner {
     else await sleep(this.#host.clock, RECHECK, signal);
   }
 
-  /** Accounts for the due times that an earlier release has passed. */
-  async #catchUp(found: LogReading): Promise<void> {
-    const { history, last } = found;
-    const passed = spanOf('unknown', storedTimetable(history.times, this.#host.times), history.through, last);
-    await this.#await(this.#commit(found, { history: { ...withOutcome(history, passed), through: last } }));
-  }
-
   /** Waits for the next due time and starts its run. */
   async #advance(found: LogReading): Promise<void> {
     const { times, pacer, attempts } = this.#host;
@@ -110,7 +102,7 @@ export class Runner {
     const step = await pacer.nextStep(inForce, found.last, isRecorded, this.#term.signal);
     if (step === undefined) return;
     const { time, isDue, accounted, now } = step;
-    const missed = spanOf('missed', inForce, accounted, isDue ? time - 1 : time);
+    const missed = missedBetween(inForce, accounted, isDue ? time - 1 : time);
     const last = inForce === times ? time : Math.max(time, now);
     const history = { ...withOutcome(found.history, missed), through: last, times: times.definition };
     const change: Change = { history, last, event: missed && ['missed', missed] };
@@ -237,11 +229,7 @@ function ended({ history: before }: LogReading, open: OpenRun, result: AttemptRe
 }
 
 /** Takes back the start of an attempt for which the job was never called, so that the next runner makes it. */
-function withdrawn({ history, last }: LogReading, { due }: OpenRun, previous: OpenRun | undefined): Change {
-  const restored = { ...history, open: previous };
-  if (previous !== undefined) return { history: restored };
-  if (last === due) return { history: { ...restored, through: due - 1 }, last: due - 1 };
-  // An earlier release has moved on.
-  const missed: RunRecord = { status: 'missed', due, attempts: 0 };
-  return { history: withOutcome(restored, missed), event: ['missed', missed] };
+function withdrawn({ history }: LogReading, { due }: OpenRun, previous: OpenRun | undefined): Change {
+  if (previous !== undefined) return { history: { ...history, open: previous } };
+  return { history: { ...history, open: undefined, through: due - 1 }, last: due - 1 };
 }

@@ -60,7 +60,7 @@ export interface OpenRun extends RunRecord {
 }
 
 export interface RunHistory {
-  /** Every due time up to this one is accounted for. It differs from `last` only after an earlier release has led. */
+  /** Every due time up to this one is accounted for. It stands in for `last` if that is deleted. */
   readonly through: number;
   /** The definition of the timetable that has applied since then. */
   readonly times: string;
@@ -115,14 +115,10 @@ export const withOutcome = (history: RunHistory, record: RunRecord | undefined):
   record === undefined ? history : { ...history, closed: [record, ...history.closed] };
 
 /** One record for the due times after `after`, up to and including `through`. Undefined if there are none. */
-export function spanOf(
-  status: 'missed' | 'unknown',
-  times: Timetable,
-  after: number,
-  through: number,
-): RunRecord | undefined {
+export function missedBetween(times: Timetable, after: number, through: number): RunRecord | undefined {
   const due = times.next(after);
-  return due > through ? undefined : { status, due, lastDue: Math.max(due, times.latest(through)), attempts: 0 };
+  if (due > through) return undefined;
+  return { status: 'missed', due, lastDue: Math.max(due, times.latest(through)), attempts: 0 };
 }
 
 /** Retains `keep` successful runs and `keep` others, so that successes never displace a failure. */

@@ -273,19 +273,6 @@ describe('due times without a process', () => {
     await called(2);
     expect([calls[1][0], events]).toEqual([due + EVERY + 10_000, []]);
   });
-
-  it('are not missed if an earlier release has passed them', async () => {
-    const due = await idleFor(3);
-    await sim.run((await sim.openSession(1)).setData('/job/last', String(due + 3 * EVERY)));
-    await start(() => {});
-    await called(2);
-    expect((await history())[1]).toMatchObject({
-      status: 'unknown',
-      due: new Date(due + EVERY),
-      lastDue: new Date(due + 3 * EVERY),
-    });
-    expect([calls[1][0], events]).toEqual([due + 4 * EVERY, []]);
-  });
 });
 
 it('the history is bounded, and successes do not displace a failure', async () => {

@@ -93,8 +93,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the due time would have no outcome',
     rule: 'outcomesAtMostOnce',
     file: runner,
-    find: 'return { history: { ...restored, through: due - 1 }, last: due - 1 };',
-    replace: 'return { history: restored };',
+    find: ', through: due - 1 }, last: due - 1 };',
+    replace: ' } };',
     seeds: 90,
   },
   {
