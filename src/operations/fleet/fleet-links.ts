@@ -149,13 +149,14 @@ export class FleetLinks implements LinkExtension, Guide, Guided, Surveyed {
     const state = record.part(FleetLink);
     const isReply = ping.touches !== null;
     const { bytes: budget, limiter } = isReply ? this.#host.capacity() : this.#host.budget();
+    const pauses = this.#pauses + Number(isReply && this.#hasWoken);
     const news = isReply
-      ? [this.guidance, this.#contacts.unreached, this.#pauses, this.#isStalled, budget, limiter?.by]
+      ? [this.guidance, this.#contacts.unreached, pauses, this.#isStalled, budget, limiter?.by]
       : [this.verdict, budget, limiter?.id, limiter?.by];
     const report = isReply ? this.reports.toLeader() : this.reports.toLearner(link);
     if (report === undefined && state.told?.every((told, i) => told === news[i])) return undefined;
     state.told = news;
-    const fields = isReply ? this.#ownReport() : this.#verdictFor(link);
+    const fields = isReply ? this.#ownReport(pauses) : this.#verdictFor(link);
     return { ...fields, ...(Number.isFinite(budget) && { budget, limiter }), ...report };
   }
 
@@ -237,17 +238,25 @@ export class FleetLinks implements LinkExtension, Guide, Guided, Surveyed {
   }
 
   tick(): void {
-    this.#detectPause(this.#host.clock.now());
+    this.#detectPause();
     this.#learnConfig();
   }
 
-  /** A leader that depended on this server would step down during a pause of `leaderTimeout`. */
-  #detectPause(clockTime: number): void {
-    const { config, serving, app } = this.#peer;
-    if (config.leaderTimeout === 0 || !serving) return;
-    const gap = clockTime - this.#tickedAt;
-    this.#tickedAt = clockTime;
-    if (gap <= config.leaderTimeout || gap <= app.longestStall()) return;
+  /**
+   * Whether a pause has ended that the next tick will count. A leader that depended on this server would step down during
+   * one of `leaderTimeout`. Pings are answered before that tick, and a later report would look like a second failure.
+   */
+  get #hasWoken(): boolean {
+    const { config, app } = this.#peer;
+    const gap = this.#host.clock.now() - this.#tickedAt;
+    return config.leaderTimeout > 0 && gap > config.leaderTimeout && gap > app.longestStall();
+  }
+
+  #detectPause(): void {
+    if (!this.#peer.serving) return;
+    const hasWoken = this.#hasWoken;
+    this.#tickedAt = this.#host.clock.now();
+    if (!hasWoken) return;
     this.#pauses++;
     this.reports.withdraw();
     this.#host.links.resumedAt = this.#host.now();
@@ -289,7 +298,7 @@ export class FleetLinks implements LinkExtension, Guide, Guided, Surveyed {
 
   // ---- a learner ----
 
-  #ownReport(): ReportFields {
+  #ownReport(pauses: number): ReportFields {
     const { spec, place, isLeaving = false } = this.#reportOf(this.#peer.config.id) ?? {};
     const entry = spec && configText([spec]).split('\n')[0];
     const leaderRestarts = Math.max(0, this.#leaders.filter(({ id }) => id === this.#peer.leaderId).length - 1);
@@ -298,7 +307,7 @@ export class FleetLinks implements LinkExtension, Guide, Guided, Surveyed {
       entry,
       place,
       unreached: this.#contacts.unreached,
-      pauses: this.#pauses,
+      pauses,
       leaderRestarts,
       stalled: this.#isStalled,
     };
