@@ -97,22 +97,26 @@ async function beginPut(port: number) {
 const serves = (port: number): Promise<boolean> =>
   fetch(`http://127.0.0.1:${port}/flags`, { method: 'HEAD' }).then(Boolean, () => false);
 
-test.skipIf(process.platform === 'win32')('SIGTERM ends it despite unused and stalled connections', async () => {
-  const [port] = await freePorts(1);
-  const instance = await startService({ HOST: '127.0.0.1', PORT: `${port}` });
-  instance.stderr.resume();
-  await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(true);
-  await once(
-    connect(port, '127.0.0.1').on('error', () => {}),
-    'connect',
-  );
-  const [stalled, inFlight] = [await beginPut(port), await beginPut(port)];
-  const exited = once(instance, 'exit');
-  instance.kill('SIGTERM');
-  await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(false);
-  inFlight.finish();
-  expect(await Promise.all([inFlight.status, stalled.status, exited])).toEqual([200, 'no response', [0, null]]);
-});
+test.skipIf(process.platform === 'win32')(
+  'a doubled SIGTERM ends it despite unused and stalled connections',
+  async () => {
+    const [port] = await freePorts(1);
+    const instance = await startService({ HOST: '127.0.0.1', PORT: `${port}` });
+    instance.stderr.resume();
+    await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(true);
+    await once(
+      connect(port, '127.0.0.1').on('error', () => {}),
+      'connect',
+    );
+    const [stalled, inFlight] = [await beginPut(port), await beginPut(port)];
+    const exited = once(instance, 'exit');
+    instance.kill('SIGTERM');
+    await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(false);
+    instance.kill('SIGTERM');
+    inFlight.finish();
+    expect(await Promise.all([inFlight.status, stalled.status, exited])).toEqual([200, 'no response', [0, null]]);
+  },
+);
 
 test.skipIf(process.platform === 'win32')('a write without a quorum gets a response before the exit', async () => {
   const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();

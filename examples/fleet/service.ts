@@ -25,7 +25,7 @@ const backups = BACKUP_DIR ? { to: BACKUP_DIR, restore: ensembleId === undefined
 const fleet = { discover, secret, ...(discover !== undefined && { name: 'flags', zone, ensembleId, backups }) };
 // As process 1 of a container, Node.js ignores a signal without a handler, and the start can wait for long.
 let stop = (): unknown => process.exit();
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop());
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => stop());
 const node = await createEnsembleNode({ ...fleet, dataDir, prometheus, maxSessionTimeout: 5000, logger: lineLogger() });
 
 const handle = await openFlags(node, console);
@@ -38,10 +38,9 @@ const server = createServer(async (request, response) => {
 }).listen(Number(PORT), HOST);
 
 // Requests end first, because they need the node. But server.close() also waits for a client that sends nothing, so it
-// gets only 3 s. With the 5 s of shutdown(), that is less than the 10 s after which Docker sends SIGKILL by default.
+// gets only 3 s. A signal can arrive twice, as under `npm start`. The second call then waits for the same two steps.
 stop = async () => {
   await Promise.race([new Promise((closed) => server.close(closed)), sleep(3000, null, { ref: false })]);
-  await node.shutdown({ timeout: 5000 }); // finishes or rejects the calls of the remaining requests
+  await node.shutdown(); // finishes or rejects the calls of the remaining requests
   setImmediate(() => server.closeAllConnections()); // after their responses
 };
-await node.closed;

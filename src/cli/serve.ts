@@ -9,13 +9,13 @@ export async function serve(server: ConfiguredServer, version: string): Promise<
   const { node, options, log } = server;
   let stopping = false;
   const stop = (signal: NodeJS.Signals): void => {
+    if (stopping) return;
     log('info', `stopping: ${signal}`);
     stopping = true;
     node.stop();
   };
-  // Only once, so that a second signal kills a process whose shutdown hangs.
-  process.once('SIGTERM', stop);
-  process.once('SIGINT', stop);
+  // A parent such as npm passes a signal on, so it can arrive twice. The handlers stay until the process ends.
+  process.on('SIGTERM', stop).on('SIGINT', stop);
   node.on('role', (role) => role !== 'stopped' && log('info', role.toUpperCase()));
   node.on('serving', (serving) => {
     if (!serving) return log(stopping ? 'info' : 'warn', 'not serving');
@@ -36,8 +36,6 @@ export async function serve(server: ConfiguredServer, version: string): Promise<
     if (!stopping) throw error;
     await node.closed;
   } finally {
-    process.off('SIGTERM', stop);
-    process.off('SIGINT', stop);
     node.closed.catch(() => {}).then(() => setTimeout(terminate, EXIT_TIMEOUT, log).unref());
   }
   log('info', 'stopped');

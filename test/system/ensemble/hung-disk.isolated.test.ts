@@ -38,7 +38,7 @@ function resume(): void {
   closeSync(fd);
 }
 
-test.runIf(has('mkfifo'))('the server logs a hung write and ends on SIGTERM', async () => {
+test.runIf(has('mkfifo'))('the server logs a hung write and ends on a doubled SIGTERM', async () => {
   const [clientPort] = await freePorts(1);
   const file = join(folder, 'zoo.cfg');
   await writeFile(
@@ -54,7 +54,10 @@ test.runIf(has('mkfifo'))('the server logs a hung write and ends on SIGTERM', as
   await server.says(/the disk is stalled: a log write.* or a full libuv thread pool/, 'stderr');
   await session.detach();
 
-  const { signal, stderr } = await server.stop('SIGTERM');
+  server.kill('SIGTERM');
+  await server.says(/stopping: SIGTERM/);
+  const { signal, stdout, stderr } = await server.stop('SIGTERM');
+  expect(stdout.match(/stopping: SIGTERM/g)).toHaveLength(1);
   expect(stderr).toMatch(/the data directory stays locked/);
   expect(signal).toBe('SIGKILL');
 });

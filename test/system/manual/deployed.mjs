@@ -59,7 +59,7 @@ async function produce() {
 produce();
 
 const stop = await serve(node, Number(PORT), '127.0.0.1');
-process.once('SIGTERM', () => {
+process.on('SIGTERM', () => {
   isStopping = true;
   stop();
 });

@@ -115,7 +115,11 @@ describe.runIf(HAS_TOOLS)('the shop', () => {
     // Connections are accepted in order, so the shop has the unused one when it answers this request.
     await fetch(`http://127.0.0.1:${project.ports[8081]}/count/tea`);
     await prints(terminal, 'stock: { tea: 9 }');
-    await terminal.kill('SIGTERM');
+    const ended = terminal.kill('SIGTERM');
+    const count = `http://127.0.0.1:${project.ports[8081]}/count/tea`;
+    await eventually('the shop takes no requests', () => fetch(count).then(() => false, Boolean));
+    // Under `npm start` the signal arrives twice.
+    await Promise.all([ended, terminal.kill('SIGTERM')]);
     await eventually('the shop has closed the connection', () => unused.closed);
     expect(terminal.output).not.toContain('Error');
   });
