@@ -23,7 +23,7 @@ async function* partsOf(data: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer>
  *
  *     const store = s3Store('my-bucket', 'backups/', { region: 'eu-west-1' });
  *     const node = await createEnsembleNode({ ...options, backups: { to: store, restore: true } });
- *     node.closed.then(store.close, store.close);
+ *     node.closed.finally(store.close);
  *
  * It must be allowed to list, get, put and delete objects, and to abort multipart uploads. Let a lifecycle rule of the
  * bucket remove incomplete uploads, because a process that ends during a backup leaves its parts behind.

@@ -3,11 +3,13 @@ import type { EnsembleNodeOptions } from './api/ensemble-node-options.ts';
 import { assembleReplicaThread } from './assembly/assemble.ts';
 import { ZabError } from './base/model/errors.ts';
 import { asError } from './base/util/assert.ts';
+import { isWarning } from './client/session/logging.ts';
 import { markReplicaThread } from './nodejs/file-storage.ts';
 import { servicesOf } from './nodejs/http/services.ts';
 import { NODE_JS } from './nodejs/platform.ts';
 import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
 import { withDirectoryCheck } from './nodejs/unused-directories.ts';
+import type { Logger } from './seams/logger.ts';
 import { MemberSearch, type SearchDependencies, type SearchTarget } from './server/node/joining/member-search.ts';
 import { planReplicaThread } from './server/options/plan.ts';
 import { exportedOptions } from './server/options/thread.ts';
@@ -57,7 +59,8 @@ async function search(target: SearchTarget, parts: SearchDependencies): Promise<
 async function run(start: ThreadStart): Promise<void> {
   markReplicaThread();
   const lines = new PostedLines(post);
-  const logger = start.logs ? lines.logger : undefined;
+  const logger: Logger = (level, ...line) =>
+    void ((start.isVerbose || isWarning(level)) && lines.logger(level, ...line));
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';
   const { hangTimeout, form } = start;
   const plan = planReplicaThread({ ...(await optionsOf(start)), logger, audit }, form, NODE_JS, warn);

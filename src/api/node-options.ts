@@ -62,7 +62,7 @@ export interface PortableNodeOptions {
   readonly clock: Clock;
   /** The source of random numbers. */
   readonly random: Random;
-  /** Receives the log lines of this server. @default no logging */
+  /** Receives the log lines of this server. @default warnings and errors go to standard error */
   readonly logger?: Logger | ObjectLogger | undefined;
   /** The length of a tick, in ms: the unit of `initLimit`, `syncLimit` and session expiry. @default 2000 */
   readonly tickTime?: number | undefined;

@@ -44,13 +44,12 @@ export interface NodeEvents {
    * this server does not serve. `metrics().failuresTolerated` has the current value.
    */
   failuresTolerated: [count: number];
-  /** The replica stopped because of this error. The node cannot be started again. */
+  /** The replica stopped because of this error. The node cannot be started again. See {@link EnsembleNode.closed}. */
   fatal: [error: Error];
   /**
    * An application listener threw `error`, or its promise rejected with it. The listener belongs to this node, or to an
    * in-process session that has no `listenerError` listener. `listener` identifies it, for example `event role` or
-   * `watch /config`. If this event has no listener, the error is logged, or written to the console if no `logger` is
-   * set.
+   * `watch /config`. If this event has no listener, the error is logged.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -93,7 +92,10 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    * chose, which is known when `start()` resolves. A port that is not open is absent.
    */
   readonly ports: Readonly<Partial<Record<'client' | 'secureClient' | 'admin' | 'prometheus', number>>>;
-  /** Resolves after the node has been stopped. If the node fails, it rejects with the error that stopped it. */
+  /**
+   * Resolves after the node has been stopped, or rejects with the error that stopped it. If a node fails after its start
+   * and nothing handles this promise or the event `fatal`, the rejection is unhandled and ends the process.
+   */
   readonly closed: Promise<void>;
   /**
    * Starts the replica, and resolves when it serves for the first time, which requires a quorum. It is idempotent, so
@@ -125,7 +127,7 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    *
    * Resolves within `timeout` ms (by default 5000), also without a quorum or if a job ignores its signal. The last
    * quarter of it is reserved for closing and stopping, but at most one second unless there are hundreds of jobs.
-   * Further calls join the first one.
+   * Further calls join the first one. `await using` calls it too.
    */
   shutdown(options?: { readonly timeout?: number | undefined }): Promise<void>;
   /**

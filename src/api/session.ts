@@ -81,7 +81,7 @@ export interface SessionEvents {
   /**
    * A listener of this session threw `error`, or its promise rejected with it. `listener` identifies it, for example
    * `event state` or `watch /config`. If this event has no listener, the node reports the error. For a network session
-   * it is logged, or written to the console if no `logger` is set.
+   * it is logged.
    */
   listenerError: [error: unknown, listener: string];
 }

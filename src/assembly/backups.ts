@@ -1,7 +1,5 @@
-import { emitHostWarning } from '../base/util/host-warning.ts';
 import { LogThrottle } from '../base/util/log-throttle.ts';
 import type { Warn } from '../base/validation/rules.ts';
-import { silent } from '../client/session/listeners.ts';
 import { BackupJob } from '../operations/archive/store/backup-job.ts';
 import { directoryStore } from '../operations/archive/store/directory-store.ts';
 import { StoreClient } from '../operations/archive/store/store-client.ts';
@@ -34,8 +32,8 @@ export function fleetBackups(
 ): FleetBackups {
   const { dataDir, dataLogDir, clock, logger } = host;
   const store = typeof to === 'string' ? directoryStore(to, fs, clock) : to;
-  const alarm: Warn = (text) => (logger === undefined ? emitHostWarning(text) : logger('warn', text));
-  const clientUntil = (signal: AbortSignal): StoreClient => new StoreClient(store, clock, logger ?? silent, signal);
+  const alarm: Warn = (text) => logger('warn', text);
+  const clientUntil = (signal: AbortSignal): StoreClient => new StoreClient(store, clock, logger, signal);
   const rota = readOnly ? undefined : new BackupRota(clock.wall());
   const plan = { fleet, dataDir, restore, readOnly, every, keep };
   return {
@@ -50,14 +48,14 @@ export function fleetBackups(
       const stopped = new AbortController();
       const { signal } = stopped;
       const throttle = new LogThrottle();
-      void node.closed.catch(() => {}).then(() => stopped.abort());
+      void node.released.then(() => stopped.abort());
       new BackupJob(plan, {
         node,
         tree: () => replica.tree,
         store: clientUntil(signal),
         duty: rota,
         clock,
-        logger: logger ?? silent,
+        logger,
         signal,
         alarm(problem, detail) {
           // Repetitions of one cause differ only in names and numbers.

@@ -54,7 +54,7 @@ export async function startInDirectory(
       if (releaseTimeout !== undefined)
         void staysTaken.then((stays) => stays && claims.has(own) && warn(adviceFor(dataDir)));
       else {
-        loggerOf(options.logger)?.(
+        loggerOf(options.logger)(
           'info',
           `waiting up to ${GRACE} ms for the previous node of this process to begin stopping`,
         );
@@ -62,7 +62,7 @@ export async function startInDirectory(
       }
     }
     node = await start();
-    node.closed.then(release, release);
+    void node.released.then(release);
     return node;
   } catch (error) {
     release();

@@ -108,7 +108,7 @@ function buildNode(
   // A thread creates its own HTTP services. Invalid certificates must still be reported now instead of on start.
   const ports = servicesOf(plan);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
-  const parts = { sessionRecord, startReport, hasAlarms: true };
+  const parts = { sessionRecord, startReport };
   if (thread === null)
     return assembleNode(withDirectoryCheck(plan, warn), { ...parts, services: [...ports, ...services] });
   return assembleApplication(resolved, {

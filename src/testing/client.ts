@@ -1,7 +1,7 @@
 import type { Session } from '../api/session.ts';
 import { checkedCopy } from '../base/validation/rules.ts';
 import { connectSession } from '../client/remote/connect.ts';
-import { LISTENER_FAILED } from '../client/session/listeners.ts';
+import { LISTENER_FAILED, silent } from '../client/session/listeners.ts';
 import { loggerOf, warnerOf } from '../client/session/logging.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { CONNECT_SESSION_RULES } from '../server/options/tables.ts';
@@ -124,7 +124,7 @@ export class SimClient implements SimulatedClient {
       logger: (level, message, fields) => {
         if (level !== 'debug') machine.kernel.note(this.id, `${level}: ${message}`);
         if (message === LISTENER_FAILED) this.#setup.failed(fields?.error);
-        loggerOf(options.logger)?.(level, message, fields);
+        loggerOf(options.logger ?? silent)(level, message, fields);
       },
     });
     machine.kernel.listener?.connected(this.id, session.id);

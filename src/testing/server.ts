@@ -204,19 +204,16 @@ export abstract class SimServer {
           maxUnread: MAX_UNREAD,
         });
       });
-    const hasAlarms = form === 'fleet';
     const built = this.hasThread
       ? assembleApplication(resolveOptions({ ...options, clock }, form), {
           services,
           sessionRecord,
-          hasAlarms,
           open,
           tap: tap(probes.sides.application),
         })
       : assembleNode(resolveOptions(options, form), {
           ...replica,
           sessionRecord,
-          hasAlarms,
           services: [...replicaServices, ...services],
         });
     if (!this.hasThread) this.replica = built.replica as Replica;
@@ -285,7 +282,7 @@ export abstract class SimServer {
 }
 
 export const isShutdownWarning = (level: string, text: string): boolean =>
-  level === 'warn' && text.startsWith('the shutdown');
+  text.startsWith('the shutdown') && (level === 'warn' || text.includes('disk is still needed'));
 
 function describeFields(fields: Readonly<Record<string, unknown>>): string {
   const shown = Object.entries(fields).filter(([name]) => name !== 'server' && name !== 'stack');

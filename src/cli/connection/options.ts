@@ -56,6 +56,8 @@ export function connectOptionsOf(values: ConnectionValues, environment: Environm
     ...credentialsOf(values.auth, values.jaas),
     readOnly: values['read-only'],
     openTimeout: timeout,
+    // A command reports the end of its session itself.
+    logger() {},
     tls,
     secret: secretOf(values['secret-file'], tls !== undefined, environment),
   };

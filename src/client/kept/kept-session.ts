@@ -14,7 +14,7 @@ import { badArgument } from '../session/arguments.ts';
 import { ANY_OBJECT, checkOptions } from '../session/call-options.ts';
 import { Drain, ShutdownError } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
-import { GuardedEmitter, type ListenerErrors, listenerErrorsOf, unlessSilent } from '../session/listeners.ts';
+import { GuardedEmitter, type ListenerErrors, listenerErrorsOf } from '../session/listeners.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { SessionClock } from './session-clock.ts';
 import { isUnusable, whenOver } from './session-state.ts';
@@ -96,7 +96,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     this.#min = min;
     this.#max = max;
     this.#drain = owner?.drain ?? new Drain();
-    const logger = (): Logger | undefined => unlessSilent(this.#logger);
+    const logger = (): Logger | undefined => this.#logger;
     const account = (): MemoryAccount | undefined => owner?.account ?? internalsOf(this.current ?? {}).account;
     this[INTERNALS] = {
       get account() {

@@ -289,8 +289,9 @@ export class SessionKeeper implements ConnectionOwner {
     this.readOnly = false;
     this.#liveness.stop();
     this.#search.stop();
+    // Every deployment of a server ends its connections. Only the session's expiry is a problem.
     this.#options.logger(
-      'warn',
+      'info',
       `Session 0x${this.id.toString(16)} for server ${connection.name}: ${reason}. Attempting reconnect`,
     );
     if (this.#isKnownToQuorum) this.#armExpiry(connection.lastReceived);

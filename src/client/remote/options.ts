@@ -16,7 +16,6 @@ import type { Sockets } from '../../seams/sockets.ts';
 import { badArgument, checkedTimeout } from '../session/arguments.ts';
 import { copyOfData } from '../session/copies.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';
-import { silent } from '../session/listeners.ts';
 import { loggerOf } from '../session/logging.ts';
 import { checkedSession } from '../session/saved-session.ts';
 import { type ConnectString, parseConnectString } from './address.ts';
@@ -37,7 +36,7 @@ export interface ConnectOptions extends SessionOptions {
   readonly clock: Clock;
   /** The source of random numbers. */
   readonly random: Random;
-  /** Receives log lines about connections and session expiry. @default no logging */
+  /** Receives log lines about connections and session expiry. @default warnings and errors go to standard error */
   readonly logger?: Logger | ObjectLogger | undefined;
   /**
    * Credentials to authenticate with on every connection, such as `{ scheme: 'digest', credential: 'user:password' }`.
@@ -137,7 +136,7 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
     hasSecret: options.secret !== undefined,
     clock: options.clock,
     random: options.random,
-    logger: loggerOf(options.logger) ?? silent,
+    logger: loggerOf(options.logger),
     auth: (options.auth ?? []).map(checkedCredential),
     sasl: options.sasl === undefined ? null : checkedLogin(options.sasl),
     readOnly: options.readOnly ?? false,

@@ -36,7 +36,7 @@ import { inSteps, signalOf } from './deadline.ts';
 import type { Drain } from './drain.ts';
 import { INTERNALS, type SessionInternals } from './internals.ts';
 import { LeaseTerms } from './lease-terms.ts';
-import { GuardedEmitter, type ListenerErrors, unlessSilent } from './listeners.ts';
+import { GuardedEmitter, type ListenerErrors } from './listeners.ts';
 import { membersIn, reconfigure } from './members.ts';
 import {
   createRequest,
@@ -141,7 +141,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       closing: this.closeCalled.signal,
       drain: options.drain,
       retainsCalls: options.transparentFailover,
-      logger: unlessSilent(options.logger),
+      logger: options.logger,
       lease: this.lease,
       contact: options.contact,
       account: options.account,

@@ -6,6 +6,7 @@ import type { Logger } from '../../seams/logger.ts';
 import { observerOf } from './activity.ts';
 import { badArgument } from './arguments.ts';
 import { internalsOf } from './internals.ts';
+import { defaultLogger } from './logging.ts';
 
 type ByOption = Readonly<Record<string, string>>;
 type Given = CallOptions & ReadOptions & Readonly<Record<string, unknown>>;
@@ -73,10 +74,10 @@ export function checkOptions<O extends object>(
   return options;
 }
 
-/** Where warnings about a call's arguments go. A simulated logger is passed over, because it would hide them in a trace. */
+/** The application's logger, for warnings about a call's arguments. A simulated one would hide them in a trace. */
 export function argumentLogOf(source: object | undefined): Logger | undefined {
   const { logger, clock } = internalsOf(source ?? {});
-  return clock !== undefined && observerOf(clock) !== undefined ? undefined : logger;
+  return logger === defaultLogger || (clock !== undefined && observerOf(clock) !== undefined) ? undefined : logger;
 }
 
 /** A falsy `signal` or `watch` counts as absent, because `{ signal: wanted && signal }` is common. */

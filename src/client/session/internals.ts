@@ -42,7 +42,7 @@ export interface SessionInternals {
   readonly isStopped?: () => boolean;
   /** The process that has it, as `host:pid`. Undefined with a custom clock, so that a simulation is reproducible. */
   readonly processName?: string;
-  /** Undefined if the application has set none. */
+  /** Undefined for a kept session that has had no session of this library yet. */
   readonly logger?: Logger;
   /** Admits the requests that `call` makes before it returns up to twice the limits on calls in flight. */
   withReserve<T>(call: () => T): T;

@@ -2,6 +2,7 @@ import { EventEmitter } from 'eventemitter3';
 import { detached } from '../../base/util/detached.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Logger } from '../../seams/logger.ts';
+import { defaultLogger } from './logging.ts';
 
 /**
  * Not part of the public API. Receives the errors of application listeners. `listener` identifies the listener, for
@@ -11,29 +12,21 @@ import type { Logger } from '../../seams/logger.ts';
  */
 export type ListenerErrors = (error: unknown, listener: string) => void;
 
-/** The default logger, which discards everything. */
+/** A logger that discards everything. */
 export const silent: Logger = () => {};
-
-/** The logger, if the application has set one. */
-export const unlessSilent = (logger: Logger | undefined): Logger | undefined =>
-  logger === silent ? undefined : logger;
 
 /** The log line for a listener's error that the application does not handle. */
 export const LISTENER_FAILED = 'a listener of the application failed';
 
-/**
- * Writes the errors of listeners to the log, or to the console if the application has set no
- * logger.
- */
+/** Writes the errors of listeners to the log. */
 export function logListenerErrors(logger: Logger): ListenerErrors {
-  if (logger === silent)
-    return (error, listener) => console.error(`zab-ensemble: ${LISTENER_FAILED} (${listener}):`, error);
   return (error, listener) => logger('error', LISTENER_FAILED, { listener, error });
 }
 
 /** Takes the errors of a recipe's listeners that have no handler of their own: the session or node does. */
 export const listenerErrorsOf = (source: object | undefined): ListenerErrors =>
-  (source as { readonly listenerFailed?: ListenerErrors } | undefined)?.listenerFailed ?? logListenerErrors(silent);
+  (source as { readonly listenerFailed?: ListenerErrors } | undefined)?.listenerFailed ??
+  logListenerErrors(defaultLogger);
 
 /**
  * Calls an application listener, outside the async context of whoever caused the event. If it throws or its promise

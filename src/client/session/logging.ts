@@ -1,5 +1,7 @@
 import { detached } from '../../base/util/detached.ts';
+import { messageOf, stacksOf } from '../../base/util/exceptions.ts';
 import { emitHostWarning } from '../../base/util/host-warning.ts';
+import { printable, printableLines } from '../../base/util/printable.ts';
 import type { Warn } from '../../base/validation/rules.ts';
 import type { Logger, LogLevel, ObjectLogger } from '../../seams/logger.ts';
 
@@ -16,9 +18,20 @@ export const isLogger = (value: unknown): value is Logger | ObjectLogger =>
 const hasLevels = (value: unknown): value is ObjectLogger =>
   LEVELS.every((level) => typeof (value as Partial<ObjectLogger> | null | undefined)?.[level] === 'function');
 
+export const isWarning = (level: LogLevel): boolean => level === 'warn' || level === 'error';
+
+/** Writes warnings and errors to standard error. They are no process warnings, which an application may make fatal. */
+export const defaultLogger: Logger = (level, message, fields) => {
+  if (!isWarning(level)) return;
+  const { stack = stacksOf(fields?.error), ...rest } = fields ?? {};
+  const details = Object.entries(rest).map(([name, value]) => ` ${name}=${messageOf(value)}`);
+  const line = printable(`zab-ensemble ${level}: ${message}${details.join('')}`);
+  console.error(typeof stack === 'string' ? `${line}\n  ${printableLines(stack)}` : line);
+};
+
 /** The function that writes to the option `logger`. A line belongs to no request, so it has no async context. */
-export function loggerOf(option: Logger | ObjectLogger | undefined): Logger | undefined {
-  if (!isLogger(option)) return undefined;
+export function loggerOf(option: Logger | ObjectLogger | undefined): Logger {
+  if (!isLogger(option) || option === defaultLogger) return defaultLogger;
   const write = typeof option === 'function' ? option : writerTo(option);
   return (...line) => detached(() => write(...line));
 }
@@ -51,14 +64,14 @@ const withStacks = (fields: Fields): Fields =>
     Object.entries(fields).map(([name, value]) => [name, value instanceof Error ? (value.stack ?? `${value}`) : value]),
   );
 
-/** Emits each distinct warning once, as a process warning and to the logger in `options`. */
+/** Emits each distinct warning once, to the logger in `options` or else as a process warning. */
 export function warnerOf(options?: { readonly logger?: Logger | ObjectLogger }): Warn {
   const logger = loggerOf(options?.logger);
   const seen = new Set<string>();
   return (message) => {
     if (seen.has(message)) return;
     seen.add(message);
-    emitHostWarning(message);
-    logger?.('warn', message);
+    if (logger === defaultLogger) emitHostWarning(message);
+    else logger('warn', message);
   };
 }

@@ -38,19 +38,19 @@ export function servicesOf({ options, admin, prometheus }: NodePlan): Service[] 
   return services;
 }
 
-const probeRoute = (path: string, unreadyStatus: number): Route => ({
+const probeRoute = (path: string, isLiveness: boolean): Route => ({
   paths: [path],
   policy: anyone,
   isCrossSite: true,
   answer: ({ host }) => {
-    const state = readiness(host);
-    const body = `${state}: server ${host.node.id}, ${host.node.role}\n`;
-    return { status: state === 'serving' ? 200 : unreadyStatus, body };
+    const state = isLiveness && host.isHung() ? 'application hung' : readiness(host);
+    const passes = isLiveness ? state !== 'application hung' : state === 'serving';
+    return { status: passes ? 200 : 503, body: `${state}: server ${host.node.id}, ${host.node.role}\n` };
   },
 });
 
 /** An orchestrator restarts a server that is not live, and routes no clients to one that is not ready. */
-const PROBES: readonly Route[] = [probeRoute('/livez', 200), probeRoute('/readyz', 503)];
+const PROBES: readonly Route[] = [probeRoute('/livez', true), probeRoute('/readyz', false)];
 
 /** All routes of the admin port. If `commandUrl` makes two routes share a path, the later one wins. */
 export const adminRoutes = (options: ResolvedAdmin, archive: PageArchive | undefined): Route[] => [

@@ -28,7 +28,7 @@ export function searchInThread(
     listenToAbort(signal, abort);
     let ensembleId: string | undefined;
     link.listen((message) => {
-      if (message.kind === 'log') logger?.(message.level, message.text, deserializeFields(message.fields));
+      if (message.kind === 'log') logger(message.level, message.text, deserializeFields(message.fields));
       else if (message.kind === 'identified') ensembleId = message.ensembleId;
       else if (message.kind === 'config') {
         finish(() => resolve({ version: copyOfZxid(message.version), servers: message.servers, ensembleId }));

@@ -1,6 +1,5 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { EnsembleNode } from '../../api/node.ts';
-import type { Warn } from '../../base/validation/rules.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -23,8 +22,6 @@ export interface DepartureHost {
   readonly peers: Pick<Peers, 'all' | 'get' | 'probe'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Logs a warning, or emits it if there is no logger. */
-  readonly alarm: Warn;
 }
 
 /**
@@ -89,7 +86,7 @@ export class Departure {
 
   #end(): void {
     if (this.#isOver) return;
-    const { node, logger, alarm } = this.#host;
+    const { node, logger } = this.#host;
     const fields = { server: node.id };
     this.#isOver = true;
     this.#pause.notify();
@@ -101,10 +98,14 @@ export class Departure {
       logger('warn', 'the shutdown found no leader: keep the data directory until the fleet has one', fields);
     } else if (this.#goesOn) {
       const problem = `the shutdown of server ${node.id} ends with its vote, which the fleet needs for a majority`;
-      alarm(`${problem}. Its disk is still needed: keep the data directory, and start this instance again`);
+      logger(
+        'warn',
+        `${problem}. Its disk is still needed: keep the data directory, and start this instance again`,
+        fields,
+      );
     } else {
       const problem = 'the shutdown ends with its vote, because the whole fleet is stopping';
-      logger('warn', `${problem}. Its disk is still needed for the next start`, fields);
+      logger('info', `${problem}. Its disk is still needed for the next start`, fields);
     }
   }
 

@@ -25,7 +25,7 @@ export interface InstanceHost {
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger?: Logger;
+  readonly logger: Logger;
   /** Reports a mistake in the options or in their use. */
   readonly warn: Warn;
   /** See `Place.machine`. */

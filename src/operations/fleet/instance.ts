@@ -1,5 +1,4 @@
 import { abortError } from '../../client/session/calls.ts';
-import { silent } from '../../client/session/listeners.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
 import { StartReport } from '../../server/node/start-report.ts';
@@ -37,7 +36,7 @@ class Instance {
   #released: Promise<void> | undefined;
 
   constructor(fleet: ResolvedFleet, host: InstanceHost) {
-    const { clock, logger = silent } = host;
+    const { clock, logger } = host;
     this.#parts = { fleet, host, logger, life: new InstanceLifecycle() };
     this.#claimant = new Claimant(fleet, host, logger);
     this.#progress = new Wakeup(clock);

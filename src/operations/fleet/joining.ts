@@ -32,7 +32,6 @@ export function createMember(start: Start, ensemble: EnsembleInfo, ended: () => 
     clock: host.clock,
     client: host.client,
     address,
-    alarm: node.alarms!.raise,
     isEmpty: () => presence.isEmpty,
     place,
     backupRota: host.backups?.rota,
@@ -83,7 +82,8 @@ export async function join(start: Start, member: InstanceNode, failed: () => voi
     failure = asError(error);
     failed();
   };
-  node.start().then(() => node.closed.catch(fail), fail);
+  // Until the application has the node, a failure only rejects the start.
+  node.on('fatal', fail).start().catch(fail);
   for (;;) {
     if (failure !== undefined) throw failure;
     if (node.serving) presence.backups?.stop();
@@ -94,10 +94,12 @@ export async function join(start: Start, member: InstanceNode, failed: () => voi
     membership.holdBack(hindrance !== undefined);
     if (node.serving && !isRecorded)
       await directory.store({ ...record, hasServed: true, ensemble: membership.state.ensemble });
-    else if (membership.isActive && hindrance === undefined) return 'serving';
+    else if (membership.isActive && hindrance === undefined) break;
     else if (presence.seemsLost && (await mustAbandon(start, member)) && failure === undefined) return 'abandoning';
     else await start.next();
   }
+  node.off('fatal', fail);
+  return 'serving';
 }
 
 async function mustAbandon({ directory, presence }: Start, { node }: InstanceNode): Promise<boolean> {

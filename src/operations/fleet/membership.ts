@@ -4,7 +4,6 @@ import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { memoizeLast } from '../../base/util/memoize-last.ts';
 import { isSameData } from '../../base/util/same-data.ts';
-import { silent } from '../../client/session/listeners.ts';
 import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
 import type { Guidance, Place } from '../../server/node/guidance.ts';
 import type { ResolvedFleet } from '../../server/options/fleet.ts';
@@ -114,7 +113,7 @@ export class FleetMembership {
     if (isLeader && !wasLeader) peers.announce();
     this.#departure?.update();
     const { warning } = replica.verdict;
-    if (warning !== undefined && warning !== this.#warning) this.#host.alarm(warning);
+    if (warning !== undefined && warning !== this.#warning) this.#host.logger('warn', warning, { server: node.id });
     this.#warning = warning;
     if (this.#failuresTolerated !== before) node.emit('failuresTolerated', this.#failuresTolerated);
   }
@@ -210,7 +209,7 @@ export class FleetMembership {
 
   /** Two ensembles do not list each other as members, so only their discovery ports meet. */
   #reportConflicts(): void {
-    const { node, peers, fleet, clock, logger, alarm } = this.#host;
+    const { node, peers, fleet, clock, logger } = this.#host;
     // An instance without data is no second ensemble.
     if (node.ensembleId === undefined || this.#host.isEmpty?.()) return;
     // Only statuses received since this node started count. An older one can describe the lost ensemble that this one
@@ -224,8 +223,7 @@ export class FleetMembership {
     const text = foreign.length === 0 ? undefined : describeSplit(fleet.name, this.ensembleId, foreign[0]);
     this.#split = text;
     if (text === undefined || fresh.length === 0 || !this.#throttle.admits('foreign', clock.now())) return;
-    if (logger === silent) alarm(text);
-    else logger('error', text, { server: node.id });
+    logger('error', text, { server: node.id });
     node.emit('dataError', new DataError('FOREIGN', text));
   }
 }

@@ -1,20 +1,18 @@
 import { ExceptionThrottle, messageOf } from '../../base/util/exceptions.ts';
-import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import { defaultLogger } from '../../client/session/logging.ts';
 import { systemClock } from '../../seams/system-clock.ts';
 import { runtimeOf } from './runtime.ts';
 import { stackOf } from './stacks.ts';
 
 /**
- * Reports a problem that no caller or listener has received: to the logger of a session or kept session, or else as a
- * process warning. Each `kind` is reported at most once a minute.
+ * Reports a problem that no caller or listener has received, to the logger of a session or kept session.
+ * Each `kind` is reported at most once a minute.
  */
 export function warn(source: object, kind: string, text: string): void {
-  const { logger, clock = systemClock() } = internalsOf(source);
-  if (!runtimeOf(source).one(LogThrottle).admits(kind, clock.now())) return;
-  if (logger === undefined) emitHostWarning(text);
-  else logger('warn', text);
+  const { logger = defaultLogger, clock = systemClock() } = internalsOf(source);
+  if (runtimeOf(source).one(LogThrottle).admits(kind, clock.now())) logger('warn', text);
 }
 
 /**
@@ -36,11 +34,10 @@ export function warnOfException(
   what: string,
   error: unknown,
 ): void {
-  const { logger, clock = systemClock() } = internalsOf(source);
+  const { logger = defaultLogger, clock = systemClock() } = internalsOf(source);
   const stack = stackOf(error, clock);
   if (!runtimeOf(source).one(ExceptionThrottle).admitsException(`${path} ${thrower}`, error, stack, clock.now()))
     return;
   const text = `${path}: ${what}: ${messageOf(error).slice(0, MAX_MESSAGE)}`;
-  if (logger === undefined) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
-  else logger('warn', text, stack === undefined ? undefined : { stack });
+  logger('warn', text, stack === undefined ? undefined : { stack });
 }

@@ -161,7 +161,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     if (this.#sweeper !== null) this.clock.clearTimer(this.#sweeper);
     this.#sweeper = null;
     this.sessions.end();
-    this.closures.closeAll('info', [...this.clients], STOPPING);
+    this.closures.closeAll([...this.clients], STOPPING);
     const ports = this.#ports;
     let open = ports.length;
     if (open === 0) return done();

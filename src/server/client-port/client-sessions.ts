@@ -309,7 +309,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     this.#timeWithoutQuorum = 0;
     this.servingSince = this.#options.clock.now();
     if (this.readOnly) {
-      this.#port.closures.closeAll('info', [...this.#port.clients], 'the quorum is restored');
+      this.#port.closures.closeAll([...this.#port.clients], 'the quorum is restored');
       this.#setReadOnly(false);
     }
     for (const client of this.#held.takeAll()) this.connect(client, client.connectRequest!);
@@ -325,8 +325,7 @@ export class ClientSessions implements SessionHolder, SessionService {
       const isNew = client.state === 'new' || (awaitsResponse && this.#held.hold(client));
       if (!isNew) lost.push(client);
     }
-    if (isStopping) closures.closeAll('info', lost, STOPPING);
-    else closures.closeAll('warn', lost, 'the server has lost its quorum');
+    closures.closeAll(lost, isStopping ? STOPPING : 'the server has lost its quorum');
     this.#creating.clear();
     this.#resuming.clear();
     this.#syncs.clear();

@@ -48,10 +48,10 @@ export class ClosureLog {
     this.#log(!this.#isSummarised && throttle.admits(subject, this.#clock.now()) ? level : 'debug', text);
   }
 
-  /** Closes the connections, with one line for all of them. */
-  closeAll(level: LogLevel, clients: readonly { close(reason: string): void }[], reason: string): void {
+  /** Closes the connections, with one line for all of them. It is no warning, because every deployment causes it. */
+  closeAll(clients: readonly { close(reason: string): void }[], reason: string): void {
     if (clients.length === 0) return;
-    this.#log(level, `Closing ${clients.length} client connection${clients.length === 1 ? '' : 's'}: ${reason}`);
+    this.#log('info', `Closing ${clients.length} client connection${clients.length === 1 ? '' : 's'}: ${reason}`);
     this.#isSummarised = true;
     for (const client of clients) client.close(reason);
     this.#isSummarised = false;

@@ -8,7 +8,7 @@ import type { Session, SessionOptions } from '../../api/session.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import type { WatchEvent, WatchOptions } from '../../api/watches.ts';
 import { Op } from '../../base/model/codes.ts';
-import type { DataError, ZabError } from '../../base/model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import type { Id, Request, Txn } from '../../base/model/records.ts';
 import { frozenZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { detached } from '../../base/util/detached.ts';
@@ -28,7 +28,7 @@ import {
 import { copyOfServers } from '../../client/session/copies.ts';
 import { inSteps, withDeadline } from '../../client/session/deadline.ts';
 import { INTERNALS, type SessionInternals } from '../../client/session/internals.ts';
-import { GuardedEmitter, logListenerErrors, unlessSilent } from '../../client/session/listeners.ts';
+import { GuardedEmitter, logListenerErrors } from '../../client/session/listeners.ts';
 import { LocalTree } from '../../client/session/local-tree.ts';
 import { copyOfChange, copyOfOptions } from '../../client/session/members.ts';
 import { ReadyCalls } from '../../client/session/ready.ts';
@@ -38,6 +38,7 @@ import { TreeEvents } from '../../client/session/tree-events.ts';
 import { USAGES } from '../../client/session/usages.ts';
 import { WatchOwner, watchOf } from '../../client/session/watch-owner.ts';
 import { Watches } from '../../client/session/watches.ts';
+import { Timer } from '../../io/async/timer.ts';
 import { eachChild } from '../../tree/each-child.ts';
 import type { TxnResult, ZnodeTree } from '../../tree/tree.ts';
 import { configText, serversIn } from '../../zab/ensemble-config.ts';
@@ -46,7 +47,6 @@ import { ClientPort } from '../client-port/client-port.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '../replica/hooks.ts';
 import type { SavedState } from '../replica/restore.ts';
-import { Alarms } from './alarms.ts';
 import { ChangeStreams } from './changes/change-streams.ts';
 import { NodeLifecycle } from './lifecycle.ts';
 import { BudgetWatch } from './memory/budget-watch.ts';
@@ -79,6 +79,8 @@ import type { StartReport } from './start-report.ts';
 
 /** Event loop stalls of at least this length are logged, in ms. */
 const LONG_STALL = 1000;
+/** How long a node is without a quorum before it says so, in ms. No election takes as long. */
+const LONG_OUTAGE = 15_000;
 
 /** How long a stop waits for ports and storage to be released, in ms, or two ticks if that is longer. */
 const STOP_TIMEOUT = 5000;
@@ -109,17 +111,17 @@ export interface Engine extends ReplicaControl {
   readonly ports?: EnsembleNode['ports'];
 }
 
+type Guests = SessionHolder & { readonly isHung: boolean };
+
 /** What only some nodes have. */
 export interface NodeExtras {
   readonly services?: readonly Service[];
   /** Creates the holder for the sessions of an application in another thread. */
-  readonly guests?: (host: HolderHost) => SessionHolder;
+  readonly guests?: (host: HolderHost) => Guests;
   /** Lists the watches of the application that `guests` represents. */
   readonly guestWatches?: ServiceHost['inProcessWatches'];
   /** Only for a node whose storage has a lock. */
   readonly sessionRecord?: SessionRecord;
-  /** Set for the node of an application, except in the test tools whose users cause outages on purpose. */
-  readonly hasAlarms?: boolean;
   /** Set unless the node is started as one step of a longer start, which has a report of its own. */
   readonly startReport?: StartReport;
   /** Set for the application's half of a node whose replica is in another thread. */
@@ -129,13 +131,16 @@ export interface NodeExtras {
 export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNode {
   readonly id: number;
   readonly tree: TreeReader;
+  /** The library waits for {@link released} instead, because a handler here keeps the process of a failed node alive. */
   readonly closed: Promise<void>;
   /** The sequence of `shutdown()`. */
   readonly shutdownSequence: Shutdown;
-  readonly alarms: Alarms | undefined;
+  /** Resolves when the replica has released everything, or the wait for that has timed out; never rejects. */
+  readonly released: Promise<void>;
   readonly [INTERNALS]: Partial<SessionInternals>;
   /** Called when a port has opened or moved. */
   portsChanged: () => void = () => {};
+  readonly #outage: Timer;
   readonly #startReport: StartReport | undefined;
   readonly #options: ResolvedOptions;
   readonly #engine: Engine;
@@ -155,7 +160,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   /** All parts of this process that have sessions. */
   readonly #holders: readonly SessionHolder[];
   /** Represents the sessions of an application in another thread. */
-  readonly #guests: SessionHolder | null;
+  readonly #guests: Guests | null;
   readonly #tree: LocalTree;
   /** The node's own syncs, by cxid. Each waits for the leader's response and for all earlier calls to settle. */
   readonly #syncs = new Map<number, { readonly call: Call; awaited: number }>();
@@ -171,8 +176,6 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #members: Members;
   #ensembleId: string | undefined;
   #ports: EnsembleNode['ports'] = {};
-  /** Resolves when the replica has released everything, or the wait for that has timed out; never rejects. */
-  readonly #released: Promise<void>;
   #resolveReleased!: () => void;
   #resolveStart: () => void = () => {};
   #rejectStart: (error: unknown) => void = () => {};
@@ -180,12 +183,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
-    { services = [], guests, guestWatches, sessionRecord, hasAlarms, startReport, hasThread = false }: NodeExtras = {},
+    { services = [], guests, guestWatches, sessionRecord, startReport, hasThread = false }: NodeExtras = {},
   ) {
-    super(logListenerErrors(options.logger));
+    super(logListenerErrors(options.applicationLogger));
     this.#services = services;
-    this.alarms = hasAlarms ? new Alarms(options, services) : undefined;
     this.#startReport = startReport;
+    this.#outage = new Timer(options.clock);
     this.#opening = new PortOpening(options);
     this.id = options.id;
     this.#options = options;
@@ -193,7 +196,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#watches = new Watches(this.#events);
     this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
     this.#engine = engine(this.#hooks());
-    this[INTERNALS] = { contact: this.#engine.contact, follow: this.#follow, logger: unlessSilent(options.logger) };
+    this[INTERNALS] = { contact: this.#engine.contact, follow: this.#follow, logger: options.applicationLogger };
     this.#changes = new ChangeStreams({
       node: this,
       replica: this.#engine,
@@ -206,10 +209,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const taken = (id: Long, by: SessionHolder) => {
       for (const holder of this.#holders) if (holder !== by) holder.taken(id);
     };
-    const log = (text: string): void => options.logger('warn', text, { server: options.id });
-    // With a replica thread, the application's node warns.
-    const warn = guests === undefined ? (this.alarms?.raise ?? log) : () => {};
-    this.#budget = new BudgetWatch(options, { control: this.#engine, access, hasThread, warn });
+    this.#budget = new BudgetWatch(options, { control: this.#engine, access, hasThread, warn: this.#warn });
     const host: HolderHost = {
       control: this.#engine,
       access,
@@ -240,6 +240,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       services,
       isCutOff: () => this.#engine.contact?.isCutOff === true,
       isStopping: () => this.isStopping,
+      isHung: () => this.#guests?.isHung === true,
       eachChild: (path) => eachChild(this.#engine.tree, path),
       isInProcess: (id) => this.#sessions.isLocal(id) || this.#guests?.isLocal(id) === true,
       inProcessWatches: guestWatches ?? (async () => this.#watches.list()),
@@ -249,14 +250,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
     this.#tree = new LocalTree(this.#engine, options.clock);
     this.tree = this.#tree;
-    this.#released = new Promise((resolve) => {
+    this.released = new Promise((resolve) => {
       this.#resolveReleased = resolve;
     });
-    this.closed = this.#released.then(() => {
+    this.closed = this.released.then(() => {
       if (this.#life.cause !== null) throw this.#life.cause;
     });
-    // A caller that awaits `closed` sees the rejection. Without one it must not end the process.
-    this.closed.catch(() => {});
     this.shutdownSequence = this.#newShutdown();
   }
 
@@ -267,7 +266,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       endKeptSession: (reason) => void this.#session?.end(reason),
       stop: () => this.stop(),
       halt: () => this.#end(null),
-      alarm: this.alarms?.raise,
+      alarm: undefined,
     });
   }
 
@@ -364,12 +363,22 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   /** Records an event loop stall, during which the replica could not run. */
   #blocked(ms: number): void {
-    const { metrics, logger } = this.#options;
-    metrics.pauses.add(ms);
+    this.#options.metrics.pauses.add(ms);
     if (ms < LONG_STALL) return;
-    logger('warn', `the event loop was blocked for ${Math.round(ms)} ms, which stalled this server`, {
-      server: this.id,
-    });
+    const text = `the event loop was blocked for ${Math.round(ms)} ms, which stalled this server`;
+    this.#options.logger('warn', text, { server: this.id });
+  }
+
+  /** With a replica thread both nodes see these problems, so only the application's warns. */
+  readonly #warn = (text: string): void => {
+    if (this.#guests === null) this.#options.logger('warn', text, { server: this.id });
+  };
+
+  #warnOfOutage(): void {
+    const advice = 'Start a majority of the voters, and check that they reach each other';
+    const [cause = advice] = this.#services.flatMap((service) => service.explainOutage?.() ?? []);
+    const effect = 'reads return old data, and writes wait or fail';
+    this.#warn(`server ${this.id} has had no quorum for ${LONG_OUTAGE / 1000} s, so ${effect}. ${cause}`);
   }
 
   ready(options?: CallOptions): Promise<void> {
@@ -387,7 +396,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (this.#session !== null && !this.isStopping) this.#abandoned?.spare(this.#session.id);
     if (!this.#life.hasEnded && this.#leadsOthers) this.#handOver();
     else this.#end(null);
-    return this.#released;
+    return this.released;
   }
 
   shutdown(options?: { readonly timeout?: number }): Promise<void> {
@@ -420,20 +429,16 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.stop();
+    return this.shutdown();
   }
 
   #fail(error: Error): void {
     if (this.#life.hasEnded) return;
-    // Raise the alarm only if the node has served. Before that, the error rejects `start()`.
     const hasStarted = this.#life.isRunning;
     this.#end(error);
-    if (!this.emit('fatal', error) && hasStarted) this.alarms?.failed(error);
+    // Unless a listener or the caller of `start()` gets the error, the rejection of `closed` must end the process.
+    if (this.emit('fatal', error) || !hasStarted) this.closed.catch(() => {});
   }
-
-  readonly reportDataError = (error: DataError): void => {
-    if (!this.emit('dataError', error)) this.alarms?.dataError(error);
-  };
 
   /** Settles all pending calls, rejects further ones, and then stops the replica. */
   #end(cause: Error | null): void {
@@ -443,7 +448,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#startReport?.end();
     this.#opening.cancel();
     this.#budget.stop();
-    this.alarms?.setOutage(false);
+    this.#outage.clear();
     if (isRunning) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
     this.#rejectStart(cause ?? stoppedError('not-done', null));
@@ -696,7 +701,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       dataError: (error) => {
         // A digest mismatch, which is reported while serving, does not concern the log.
         if (error.code === 'DIVERGED' && !this.serving) this.#changes.diverged();
-        this.reportDataError(error);
+        this.emit('dataError', error);
       },
       fatal: (error) => this.#fail(error),
     };
@@ -717,7 +722,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (serving === this.serving) return;
     const isFirst = this.#life.state === 'starting';
     this.#life.enter(serving ? 'serving' : 'suspended');
-    this.alarms?.setOutage(!serving);
+    if (serving) this.#outage.clear();
+    else this.#outage.set(LONG_OUTAGE, () => this.#warnOfOutage());
     if (serving) this.#resumed(isFirst);
     else this.#suspended();
   }

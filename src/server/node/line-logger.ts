@@ -1,5 +1,6 @@
 import { printable } from '../../base/util/printable.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
+import { isWarning } from '../../client/session/logging.ts';
 import type { Logger, LogLevel } from '../../seams/logger.ts';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
@@ -60,6 +61,6 @@ function plain(value: unknown): string | number | boolean | null {
 }
 
 function toConsole(line: string, level: LogLevel): void {
-  if (level === 'warn' || level === 'error') console.error(line);
+  if (isWarning(level)) console.error(line);
   else console.log(line);
 }

@@ -32,6 +32,8 @@ export interface ServiceHost {
   isCutOff(): boolean;
   /** Whether a stop or a shutdown has begun. */
   isStopping(): boolean;
+  /** Whether an application in another thread has been unresponsive for longer than `hangTimeout`. */
+  isHung(): boolean;
   /** The children of a znode, newest first, each with its number of children. The tree can change between two steps. */
   eachChild(path: string): Iterable<readonly [name: string, children: number]>;
   /** Whether the application that embeds this server holds the session, also in another thread. */

@@ -1,6 +1,4 @@
-import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
-import { silent } from '../../client/session/listeners.ts';
 import { Timer } from '../../io/async/timer.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -14,10 +12,7 @@ const MIN_DURATION = 2500;
 /** This many characters at the beginning of a reason tell it from others. */
 const KIND_LENGTH = 20;
 
-/**
- * Says what a start waits for: to the logger, or else as a process warning. It asks on a timer of its own, so that it
- * also reports a step that hangs.
- */
+/** Logs what a start waits for. It asks on a timer of its own, so that it also reports a step that hangs. */
 export class StartReport {
   readonly #timer: Timer;
   readonly #throttle = new LogThrottle();
@@ -54,8 +49,6 @@ export class StartReport {
     this.#waited.set(kind, waited);
     this.#total += PERIOD;
     if (this.#total < PATIENCE || waited < MIN_DURATION || !this.#throttle.admits(kind, this.clock.now())) return;
-    const text = `${this.subject} is waiting to start: ${reason}`;
-    if (this.logger === silent) emitHostWarning(text);
-    else this.logger('warn', text);
+    this.logger('warn', `${this.subject} is waiting to start: ${reason}`);
   }
 }

@@ -8,7 +8,6 @@ import { type HostMemory, MemoryAccount } from '../../base/util/memory-account.t
 import { withMethods } from '../../base/validation/rules.ts';
 import { badOption, integerOption } from '../../base/validation/values.ts';
 import { Audit } from '../../client/session/audit.ts';
-import { silent } from '../../client/session/listeners.ts';
 import { isLogger, LOGGER_FORMS, loggerOf } from '../../client/session/logging.ts';
 import { isProcedureName } from '../../client/session/procedures.ts';
 import { MAX_SERVER_ID, type SessionIdShare } from '../../client/session/session-id.ts';
@@ -48,6 +47,8 @@ export interface ResolvedOptions extends ReplicaSettings {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** Gets the lines about the application's listeners, jobs and procedures. It differs only in a test ensemble. */
+  readonly applicationLogger: Logger;
   readonly metrics: ServerMetrics;
   readonly processMeter: ProcessMeter;
   /** Undefined: what the memory can hold, if the node measures that. */
@@ -115,7 +116,7 @@ export function resolveOptions(
     throw badOption('id', `must be the id of one of the servers (${servers.map((s) => s.id).join(', ')})`, id);
   if (options.logger !== undefined && !isLogger(options.logger))
     throw badOption('logger', `must be ${LOGGER_FORMS}`, options.logger);
-  const logger = loggerOf(options.logger) ?? silent;
+  const logger = loggerOf(options.logger);
   const configVersion = resolveVersion(options.configVersion ?? ZXID_NONE);
   const auth = resolveAuth(options, logger);
   const settings = valuesOf(REPLICA_SETTINGS, options, derivedDefaults(!configVersion.isZero()));
@@ -134,6 +135,7 @@ export function resolveOptions(
     clock: checkedClock(seam('clock', options.clock)),
     random: seam('random', options.random),
     logger,
+    applicationLogger: logger,
     metrics: new ServerMetrics(),
     processMeter: options.processMeter === undefined ? NO_METER : seam('processMeter', options.processMeter),
     ...settings,

@@ -32,8 +32,8 @@ export interface ResolvedThread extends SendableOptions {
   /** The URL of the module that exports the options that cannot be cloned. */
   readonly module: string | null;
   readonly hangTimeout: number | undefined;
-  /** Whether the application has a logger. */
-  readonly logs: boolean;
+  /** Whether the levels `debug` and `info` are worth a message to the application. */
+  readonly isVerbose: boolean;
   /** The destination of audit entries. */
   readonly audit: 'nowhere' | 'log' | 'application';
 }
@@ -50,7 +50,7 @@ export function resolveThread(options: EnsembleNodeOptions, form: Form, urlOf: U
     module,
     form,
     hangTimeout: hangTimeoutOf(thread),
-    logs: logger !== undefined,
+    isVerbose: logger !== undefined,
     audit: audit === false ? 'nowhere' : audit === true ? 'log' : 'application',
   };
 }

@@ -3,11 +3,9 @@ import { Err, Op } from '../../base/model/codes.ts';
 import { copyOfLong } from '../../base/model/zxid.ts';
 import { octetsToText } from '../../base/util/bytes.ts';
 import { ExceptionThrottle, stacksOf } from '../../base/util/exceptions.ts';
-import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
 import { show } from '../../base/validation/values.ts';
 import { Access } from '../../client/session/access.ts';
-import { silent } from '../../client/session/listeners.ts';
 import { checkSize } from '../../client/session/operations.ts';
 import type { PendingTree } from '../../tree/pending-tree.ts';
 import { type ProcedureCall, type ProcedureResponse, responsePart } from '../../tree/procedure-call.ts';
@@ -104,12 +102,11 @@ export class Procedures implements ProcedureRunner {
 
   /** Only the leader has the stack. It stays here, because the caller can be any client. */
   #threw(procedure: string, error: unknown): void {
-    const { logger, clock, id } = this.#options;
+    const { applicationLogger, clock, id } = this.#options;
     const stack = stacksOf(error);
     if (!this.#exceptions.admitsException(procedure, error, stack, clock.now())) return;
     const text = `procedure ${procedure} threw, so its call failed and wrote nothing: ${reasonOf(error)}`;
-    if (logger === silent) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
-    else logger('warn', text, { server: id, procedure, ...(stack !== undefined && { stack }) });
+    applicationLogger('warn', text, { server: id, procedure, ...(stack !== undefined && { stack }) });
   }
 
   /** Fails the procedure that is running, if there is one. Otherwise no call is left to fail, so it is reported. */
@@ -118,10 +115,9 @@ export class Procedures implements ProcedureRunner {
     if (this.#isRunning) throw new Error(rule);
     if (this.#reported.has(name)) return;
     this.#reported.add(name);
-    const { logger, id } = this.#options;
+    const { applicationLogger, id } = this.#options;
     const message = `${rule}: a later use was ignored, and has read and written nothing`;
-    if (logger === silent) emitHostWarning(message);
-    else logger('error', message, { server: id });
+    applicationLogger('error', message, { server: id });
   }
 
   #warn(name: string, taken: number): void {

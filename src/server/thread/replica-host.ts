@@ -32,7 +32,7 @@ export interface ReplicaHostParts {
   readonly guided?: () => Guided;
   readonly services?: readonly Service[];
   readonly maxUnread?: number;
-  /** How long the sessions of an unresponsive application are kept alive, in ms. @default no limit */
+  /** How long the sessions of an unresponsive application are kept alive, in ms. @default 60000 */
   readonly hangTimeout?: number;
   /** Notified of each line that the application has read. */
   readonly lines?: { read(): void };
@@ -61,7 +61,7 @@ export class ReplicaHost {
   #silence = 0;
 
   constructor(options: ResolvedOptions, parts: ReplicaHostParts) {
-    const { link, engine, services, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
+    const { link, engine, services, hangTimeout = 60_000, lines } = parts;
     // A single transaction is no backlog, however large.
     const maxUnread = parts.maxUnread ?? Math.max(MAX_UNREAD, 2 * options.maxRequestBytes);
     const limits = new ReplicationLimits(options);
@@ -195,6 +195,8 @@ export class ReplicaHost {
   #checkForHang(): void {
     if (this.#silence > this.#hangTimeout && !this.#guests.isHung) {
       this.#guests.isHung = true;
+      // A holder that wakes must not assume that this thread has kept its session alive.
+      this.#link.post({ kind: 'paused', ms: Number.POSITIVE_INFINITY });
       const text = `the application has not responded for ${this.#silence} ms (thread.hangTimeout), so its sessions are left to expire`;
       this.#options.logger('warn', text, { server: this.#options.id });
     }

@@ -67,7 +67,6 @@ export class MemoryFleet {
       ensemble: this.#ensemble,
       peers: this.#peersOf(instance),
       logger: silent,
-      alarm: () => {},
       drained: () => this.changed(),
       isNew: former === undefined && spec.role !== 'observer',
       client: spec.client as MembershipHost['client'],

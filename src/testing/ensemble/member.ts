@@ -3,6 +3,8 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { assembleNode } from '../../assembly/assemble.ts';
 import { Op } from '../../base/model/codes.ts';
+import { silent } from '../../client/session/listeners.ts';
+import { loggerOf } from '../../client/session/logging.ts';
 import type { FleetHealth } from '../../operations/fleet/fleet-health.ts';
 import type { FleetLinks } from '../../operations/fleet/fleet-links.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
@@ -51,8 +53,12 @@ export class Member {
         this.#changed();
       },
     };
-    const options = resolveOptions(this.#options, this.#fleet ? 'fleet' : 'member');
+    // A test causes outages and failures on purpose, so they neither print anything nor end the process.
+    const { logger } = this.#options;
+    const quiet = resolveOptions({ ...this.#options, logger: logger ?? silent }, this.#fleet ? 'fleet' : 'member');
+    const options = { ...quiet, applicationLogger: loggerOf(logger) };
     const { node, replica, guided } = assembleNode(options, { services: [observer] });
+    node.closed.catch(() => {});
     const membership = this.#fleet?.attach(this, { node, replica, guided });
     this.#links = guided;
     this.#replica = replica;

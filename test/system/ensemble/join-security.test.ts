@@ -14,6 +14,7 @@ import {
   tcpTransport,
 } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { printedLines } from '../../support/printed.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import { Authority, type CertificateOptions } from '../../unit/io/tls/certificates.ts';
 
@@ -183,13 +184,13 @@ test.each<[string, member: Security, joiner: Security, cause: RegExp]>([
 ])('with %s it keeps trying, and warns without a logger', async (_, member, joiner, cause) => {
   const options = await found(member);
   const ending = new AbortController();
-  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => ending.abort());
+  const printed = printedLines(() => printed.at(-1)!.includes('no member of the ensemble') && ending.abort());
   await expect(
     within('it warns', createEnsembleNode({ ...options, ...joiner, signal: ending.signal })),
   ).rejects.toMatchObject({
     code: 'ABORTED',
   });
-  expect(warned.mock.calls).toEqual([[expect.stringMatching(cause), 'ZabWarning']]);
+  expect(printed.filter((line) => line.includes('no member of the ensemble'))).toEqual([expect.stringMatching(cause)]);
 });
 
 test('a rejection is logged although the member was unreachable before', async () => {

@@ -54,7 +54,7 @@ async function occupy(port: number) {
 }
 
 describe.concurrent('without a logger', () => {
-  beforeAll(() => void (emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})));
+  beforeAll(() => void (emitted = vi.spyOn(console, 'error').mockImplementation(() => {})));
   afterAll(() => Promise.all(singles).then(() => emitted.mockRestore()));
 
   test.for([
@@ -99,7 +99,7 @@ describe.concurrent('without a logger', () => {
     const ports = await freePortRanges(3, 3);
     const servers = ports.map((port, i) => ({ id: i + 1, ...at(port) }));
     expect(await warningOf({ id: 1, servers, thread }, `server 3 (${host}:${ports[2] + 2})`)).toMatch(
-      /^server 1 is waiting to start: no leader among the voters .*Start a majority/,
+      /^zab-ensemble warn: server 1 is waiting to start: no leader among the voters .*Start a majority/,
     );
   });
 

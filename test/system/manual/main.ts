@@ -1,6 +1,7 @@
 import { pathToFileURL } from 'node:url';
 import { type Ports, SETUPS, startServer } from './setups.ts';
 import { declared } from './vitest-shim.ts';
+import { warningsIn } from './warnings.ts';
 
 /* The process of one example, which is `example.js` in the working directory. */
 
@@ -13,6 +14,9 @@ const { section, ports, isFragment } = JSON.parse(process.argv.pop()!) as {
 process.on('warning', (warning) => {
   if (warning.name === 'ZabWarning') throw warning;
 });
+const print = console.error;
+console.error = (...parts) =>
+  warningsIn(String(parts[0])).length > 0 ? process.emitWarning(parts[0], 'ZabWarning') : print(...parts);
 
 if (isFragment) {
   const node = await startServer(ports);

@@ -6,6 +6,7 @@ import { freePortRanges } from '../../../examples/support/ports.ts';
 import { RunningChild } from '../../support/children.ts';
 import { has } from '../../support/prerequisites.ts';
 import { COMMAND } from '../../unit/cli/server-process.ts';
+import { warningsIn } from './warnings.ts';
 
 /** Whether the machine has the programs that the manual's commands call. */
 export const HAS_TOOLS: boolean = has('bash', 'curl', 'openssl');
@@ -94,7 +95,7 @@ export class Project {
     const checked = commands.replace(/^(.+?) +# → (.+)$/gm, `said=$($1); echo "$$said"; grep -qxF '$2' <<< "$$said"`);
     const terminal = this.start(checked);
     expect(await terminal.status, terminal.output).toBe(0);
-    expect(terminal.output).not.toContain('ZabWarning');
+    expect(warningsIn(terminal.output)).toEqual([]);
     return terminal;
   }
 

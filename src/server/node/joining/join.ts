@@ -4,7 +4,6 @@ import type { PortableNodeOptions } from '../../../api/node-options.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { octetsFromText } from '../../../base/util/bytes.ts';
 import { badOption } from '../../../base/validation/values.ts';
-import { silent } from '../../../client/session/listeners.ts';
 import { loggerOf } from '../../../client/session/logging.ts';
 import { isApplied } from '../../../client/session/members.ts';
 import { Timer } from '../../../io/async/timer.ts';
@@ -100,6 +99,9 @@ async function join(
   const ensembleId = options.ensembleId ?? members.ensembleId;
   const node = create({ ...startingMembers(members, own), id: ownId, ensembleId, reconfigEnabled: true });
   report.follow(() => (node.serving ? NOT_ADDED : node.startStep));
+  // Until the application has the node, a failure only rejects this call.
+  const expected = (): void => {};
+  node.on('fatal', expected);
   try {
     await Promise.race([node.start(), node.ready({ signal })]);
     const replaced = node.members.servers.filter(
@@ -113,7 +115,8 @@ async function join(
     }
     await add(node, { add: [own], remove: replaced.map((server) => server.id) }, options);
     if (isProposed) await memory?.commitId(ownId);
-    return node;
+    if (node.isStopping) await node.closed;
+    return node.off('fatal', expected);
   } catch (error) {
     await node.stop();
     throw error;
@@ -129,7 +132,7 @@ const noMemberAt = (servers: JoinPlan['servers']): string =>
  */
 async function storedIn(storage: Storage | null, options: JoiningNodeOptions): Promise<StoredMembership> {
   const { self, clock } = options;
-  const logger = loggerOf(options.logger) ?? silent;
+  const logger = loggerOf(options.logger);
   const hash = Number.parseInt(
     md5Hex(octetsFromText(`${self.host} ${self.quorumPort} ${self.electionPort}`)).slice(0, 8),
     16,

@@ -1,7 +1,6 @@
 import type { Members, ServerSpec } from '../../../api/members.ts';
 import { TlsError, ZabError } from '../../../base/model/errors.ts';
 import { ZXID_NONE } from '../../../base/model/zxid.ts';
-import { emitHostWarning } from '../../../base/util/host-warning.ts';
 import { LogThrottle } from '../../../base/util/log-throttle.ts';
 import type { ClientAddress } from '../../../client/remote/address.ts';
 import { type ServerEndpoint, ServerList } from '../../../client/remote/server-list.ts';
@@ -44,7 +43,7 @@ export interface SearchDependencies {
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger?: Logger;
+  readonly logger: Logger;
   readonly signal?: AbortSignal;
 }
 
@@ -157,11 +156,9 @@ export class MemberSearch implements Abortable {
     this.#report(`no member of the ensemble responded: ${failure}`, isRejected);
   }
 
-  /** A rejection needs an operator's attention, so neither an earlier log line nor a missing logger suppresses it. */
+  /** A rejection needs an operator's attention, so an earlier log line does not suppress it. */
   #report(text: string, isRejected: boolean): void {
     const { clock, logger } = this.#parts;
-    if (!this.#logThrottle.admits(isRejected ? 'rejected' : 'unreachable', clock.now())) return;
-    if (logger) logger('warn', text);
-    else if (isRejected) emitHostWarning(text);
+    if (this.#logThrottle.admits(isRejected ? 'rejected' : 'unreachable', clock.now())) logger('warn', text);
   }
 }

@@ -116,12 +116,12 @@ export class Sessions implements SessionHost, SessionHolder {
     onState: (sessionId: Long, state: SessionState) => void,
   ) {
     this.#options = options;
-    this.#warn = warnerOf(options);
+    this.#warn = warnerOf({ logger: options.applicationLogger });
     this.#host = host;
     this.control = host.control;
     this.clock = options.clock;
     this.random = options.random;
-    this.logger = options.logger;
+    this.logger = options.applicationLogger;
     this.watches = watches;
     this.listenerFailed = listenerFailed;
     this.maxRequestBytes = options.maxRequestBytes;

@@ -1,7 +1,9 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import type { SessionEvents } from '../../../../src/api/session.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../../../../src/client/session/listeners.ts';
+import { GuardedEmitter, logListenerErrors } from '../../../../src/client/session/listeners.ts';
+import { defaultLogger } from '../../../../src/client/session/logging.ts';
 import type { Logger } from '../../../../src/seams/logger.ts';
+import { printedLines } from '../../../support/printed.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -41,14 +43,13 @@ test('without a listenerError listener the error goes to the logger, or else to 
     error,
   });
 
-  const shown = vi.spyOn(console, 'error').mockImplementation(() => {});
-  const events = emitter(silent);
+  const shown = printedLines();
+  const events = emitter(defaultLogger);
   events.on('state', throws);
   events.emit('state', 'closed');
-  expect(shown).toHaveBeenCalledWith(
-    expect.stringContaining('a listener of the application failed (event state)'),
-    error,
-  );
+  expect(shown).toEqual([
+    expect.stringMatching(/application failed listener=event state .*\n.*\n +at .*listeners.test/),
+  ]);
 });
 
 test('an error in a listenerError listener is logged', () => {

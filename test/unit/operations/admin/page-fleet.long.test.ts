@@ -15,6 +15,7 @@ import { openBrowser } from '../../../support/browser.ts';
 import { runChildSync } from '../../../support/children.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { printedLines } from '../../../support/printed.ts';
 import { some, THREAD_FIRST } from '../../../support/thorough.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 import { ask, askJson } from './http.ts';
@@ -76,10 +77,7 @@ test('the overview has the zxids of the other members unless it is brief', async
 test.runIf(has('chromium')).each(THREAD_FIRST)(
   'both sides of a split say so without a logger (thread: %s)',
   async (thread) => {
-    const warnings: string[] = [];
-    const warned = ({ message }: Error) => warnings.push(message);
-    process.on('warning', warned);
-    onTestFinished(() => void process.off('warning', warned));
+    const warnings = printedLines();
     const ports = await freePortRanges(2, 3);
     const nodes: EnsembleNode[] = [];
     for (const port of ports) {

@@ -195,6 +195,35 @@ test('the autopilot works while all applications hang', async () => {
   }
 });
 
+test('an application hangs after 60 s, and its session then expires. A pause of its whole process is no hang', async () => {
+  using rig = await started(3, { thread: true, writes: false });
+  const hung = withRole(rig, 'following');
+  hung.machine.pause(90_000);
+  await rig.kernel.sleep(90_000);
+  for (let i = 0; i < 20; i++) await rig.kernel.sleep(100).then(() => expect(hung.host!.isHung()).toBe(false));
+  await rig.settle();
+  await rig.kernel.keepRunning(hung.node!.session.create('/mine', '', { mode: 'ephemeral' }));
+  new Ailments(rig).inflict(hung, 'hung application');
+  await rig.kernel.sleep(59_000);
+  expect(hung.host!.isHung()).toBe(false);
+  await within(rig, 3000, () => hung.host!.isHung());
+  await within(rig, 25_000, () => rig.leader!.server!.tree.exists('/mine') === undefined);
+});
+
+test.each([
+  [50_000, false],
+  [65_000, true],
+])('a holder that wakes after %i ms is in doubt: %s', async (ms, isInDoubt) => {
+  using rig = await started(3, { thread: true, writes: false });
+  const [holder, ailments] = [withRole(rig, 'following'), new Ailments(rig)];
+  const { signal } = await rig.kernel.keepRunning(new Lock(holder.node!.session, '/lock').acquire());
+  ailments.inflict(holder, 'hung application');
+  await rig.kernel.sleep(ms);
+  ailments.cure(holder);
+  await rig.kernel.sleep(5000);
+  expect([signal.aborted, holder.host!.isHung()]).toEqual([isInDoubt, false]);
+});
+
 test("instances join and leave while the leader's application hangs", async () => {
   using rig = await started(3, { thread: true });
   new Ailments(rig).inflict(rig.leader!, 'hung application');

@@ -189,7 +189,7 @@ it('logs one line for all clients of a server that loses its quorum', async () =
   const clients = await Promise.all([1, 2, 3].map(() => servers.client()));
   await loseQuorum(servers, clients[0]);
   const levels = servers.log.filter((line) => line.includes('the server has lost its quorum'));
-  expect(levels.map((line) => line.split(' ')[2])).toEqual(['warn', 'debug', 'debug', 'debug']);
+  expect(levels.map((line) => line.split(' ')[2])).toEqual(['info', 'debug', 'debug', 'debug']);
 });
 
 it('logs a reason once a minute for each session, or for each address without a session', async () => {

@@ -9,7 +9,7 @@ afterEach(async () => {
 
 test('an empty password and a misspelt acl cause a warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const { node } = await startServer({ saslUsers: { alice: '', bob: 'secret' } });
+  const { node } = await startServer({ saslUsers: { alice: '', bob: 'secret' }, logger: undefined });
   const session = await node.openSession();
   await session.create('/a', '', { acl: READ_ACL });
   await session.create('/b', '', { acls: READ_ACL } as never);

@@ -19,11 +19,8 @@ const server = (id: number, more: Partial<ServerSpec> = {}): ServerSpec => ({
 const three = [server(3), server(1), server(2)];
 
 test('defaults are filled in', () => {
-  const { self, servers, transport, storage, clock, random, logger, metrics, processMeter, port, ...rest } =
-    resolveOptions({
-      ...nodeOptions({ servers: three }),
-      logger: undefined,
-    });
+  const resolved = resolveOptions({ ...nodeOptions({ servers: three }), logger: undefined });
+  const { self, servers, transport, storage, clock, random, logger, metrics, processMeter, port, ...rest } = resolved;
   expect(self).toEqual({ ...server(1), role: 'participant', weight: 1, group: undefined });
   expect(servers.map(({ id }) => id)).toEqual([1, 2, 3]);
   expect(
@@ -34,6 +31,7 @@ test('defaults are filled in', () => {
   expect(metrics.commits.value).toBe(0);
   expect(port).toMatchObject({ plain: null, secure: null });
   expect(rest).toEqual({
+    applicationLogger: logger,
     form: 'member',
     account: expect.any(MemoryAccount),
     isSet: { maxLearnerBacklog: false, maxOutstanding: false, maxOutstandingBytes: false },

@@ -170,7 +170,7 @@ describe('an unknown option', () => {
     expect(warnings).toEqual([unknown('datadir', 'dataDir')]);
   });
 
-  test('is reported once, to the logger too, through a join, a thread and its module', async () => {
+  test('is reported once, only to the logger, through a join, a thread and its module', async () => {
     const [first, { id: _, ...place }] = await loopbackServers(2);
     nodes.push(
       createEnsembleNode({ id: 1, servers: [first], reconfigEnabled: true, storage: memoryStorage(), quorumTls: tls }),
@@ -190,13 +190,13 @@ describe('an unknown option', () => {
         createEnsembleNode({ join: `127.0.0.1:${first.electionPort}`, self: place, dataDir: folder, ...more }),
       ),
     );
-    expect(warnings).toEqual([
+    expect(logged).toEqual([
       unknown('quorumSASL', 'quorumSasl'),
       unknown('quorumTls.crls', 'quorumTls.crl'),
       'option audit has no effect as an export of thread.module: pass it to createEnsembleNode',
       unknown('superdigest', 'superDigest'),
     ]);
-    expect(logged).toEqual(warnings);
+    expect(warnings).toEqual([]);
   });
 
   test("of TLS still reaches Node, and Node's own cause no warning", async () => {

@@ -12,6 +12,7 @@ import {
 import { soloTransport } from '../../../../src/io/transport/solo.ts';
 import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { Procedures } from '../../../../src/server/replica/procedures.ts';
+import { printedLines } from '../../../support/printed.ts';
 import { create, Rig } from '../../tree/support.ts';
 
 /* What procedures must not do, and what becomes of their callers then. */
@@ -162,14 +163,13 @@ it('exposes the tree only to the running procedure', () => {
 });
 
 it('warns of a late use if there is no logger', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+  const printed = printedLines();
   let late!: () => unknown;
   leaderWith((tree) => {
     late = () => tree.exists('/a');
   }, false).call();
   late();
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('procedure test can use its transaction'), 'ZabWarning']]);
+  expect(printed).toEqual([expect.stringContaining('procedure test can use its transaction')]);
 });
 
 function readOwner(tree) {
@@ -177,21 +177,22 @@ function readOwner(tree) {
 }
 
 it('reports each line that throws once a minute, with a stack that the caller does not get', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+  const printed = printedLines();
   const { call } = leaderWith(
     (tree, n) => (n === 0 ? readOwner(tree) : thrower(new Error(`order\n  at item ${n}`))()),
     false,
   );
   const errors = [0, 1, 0, 2, 3].map(call);
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    expect.stringMatching(/^procedure test threw, .*\nTypeError: .*\n +at readOwner .*procedures.test.ts:\d+/),
+  expect(printed).toEqual([
+    expect.stringMatching(
+      /^zab-ensemble warn: procedure test threw, .*\n +TypeError: .*\n +at readOwner .*procedures.test.ts:\d+/,
+    ),
     expect.stringContaining('at item 1'),
   ]);
   expect(inspect(errors, { depth: 5 })).not.toContain('readOwner');
   now += 60_000;
   call(0);
-  expect(warn).toHaveBeenCalledTimes(3);
+  expect(printed).toHaveLength(3);
 });
 
 it.each<[string, Procedure]>([

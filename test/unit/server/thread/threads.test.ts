@@ -11,6 +11,7 @@ import {
   type ZabError,
 } from '../../../../src/index.ts';
 import { bundle } from '../../../support/bundle.ts';
+import { runChildSync } from '../../../support/children.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { eventually, within } from '../../../support/waiting.ts';
 import { failureOf } from '../../../system/ensemble/client.ts';
@@ -68,6 +69,21 @@ test('an application that hangs for longer than hangTimeout loses its sessions, 
   }
   expect([session.state, node.tree.exists('/mine')]).toEqual(['expired', undefined]);
   expect(lines).toContainEqual(expect.stringContaining('thread.hangTimeout'));
+});
+
+test('/livez fails while the application hangs for longer than hangTimeout, and not after it has woken', async () => {
+  const [node] = await start({ thread: { hangTimeout: 400 }, prometheus: { host: '127.0.0.1', port: 0 } });
+  const url = `http://127.0.0.1:${node.ports.prometheus}/livez`;
+  const probe = `for (;;) {
+    const response = await fetch('${url}');
+    const body = await response.text();
+    if (response.status === 200) await new Promise((resolve) => setTimeout(resolve, 50));
+    else process.exit(console.log(response.status, body));
+  }`;
+  // This thread hangs until the child has seen that.
+  const { stdout } = runChildSync(process.execPath, ['--input-type=module', '-e', probe], { timeout: 60_000 });
+  expect(stdout).toMatch(/^503 application hung/);
+  await eventually('the application is live again', async () => (await fetch(url)).status === 200);
 });
 
 test('options with functions come from a module', async () => {

@@ -1,0 +1,10 @@
+import { SLOW_MACHINE } from '../../support/slow-machine.ts';
+
+/** A warning without a logger, and with a logger one about an option. */
+const WARNING = /ZabWarning|^zab-ensemble (?:warn|error): |(?:WARN {2}|"message":")option /;
+/** The examples cut networks and end servers on purpose. */
+const LOST_PEER = /Connection broken|Cannot open channel|stopped (?:following|leading|observing)|TLS handshake failed/;
+
+/** The warnings in `output` that no example may cause. */
+export const warningsIn = (output: string): string[] =>
+  output.split('\n').filter((line) => WARNING.test(line) && !SLOW_MACHINE.test(line) && !LOST_PEER.test(line));
