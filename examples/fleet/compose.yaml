@@ -17,7 +17,7 @@ x-instance: &instance
   ports:
     - "127.0.0.1::8080"
   restart: unless-stopped
-  stop_grace_period: 35s # more than the 3 s for requests and the longest shutdown()
+  stop_grace_period: 40s # more than the 3 s for requests and the longest shutdown()
   mem_limit: 256m # the memory budget follows from it
   read_only: true
   cap_drop: [ALL]

@@ -59,7 +59,7 @@ spec:
     metadata:
       labels: { app: flags }
     spec:
-      terminationGracePeriodSeconds: 40 # more than preStop, the 3 s for requests and the longest shutdown()
+      terminationGracePeriodSeconds: 45 # more than preStop, the 3 s for requests and the longest shutdown()
       enableServiceLinks: false # their variables, such as METRICS_PORT for a service `metrics`, would override ours
       securityContext: # with that of the container, it meets the Pod Security Standard "restricted"
         runAsNonRoot: true

@@ -6,8 +6,8 @@ import { readText } from '../../repo/files.ts';
 
 /* The files of examples/fleet agree with each other and with the library. compose.test.ts runs them. */
 
-/** Docker sends SIGKILL this many ms after SIGTERM by default. */
-const DOCKER_GRACE = 10_000;
+/** A plain `shutdown()` ends within this many ms. */
+const SHUTDOWN = 30_000;
 /** A busy process needs some ms beyond its timeouts to exit. */
 const MARGIN = 2000;
 
@@ -23,12 +23,12 @@ function numberIn(text: string, pattern: RegExp): number {
 }
 
 /** Adds the ms that a program gives its requests, and then its node. */
-const stopTime = (program: string): number =>
-  numberIn(program, /Promise\.race\(.*sleep\(([\d_]+)/) + numberIn(program, /shutdown\(\{ timeout: ([\d_]+)/) + MARGIN;
+const stopTime = (program: string): number => numberIn(program, /Promise\.race\(.*sleep\(([\d_]+)/) + SHUTDOWN + MARGIN;
 
-test.for(['examples/fleet/service.ts', 'docs/getting-started/service.md'])('%s stops before Docker kills', (path) => {
-  expect(readText(path)).toMatch(/server\.close\(.*await node\.shutdown\(.*server\.closeAllConnections\(/s);
-  expect(stopTime(readText(path))).toBeLessThanOrEqual(DOCKER_GRACE);
+test.for(['examples/fleet/service.ts', 'docs/getting-started/service.md'])('%s stops in the advised time', (path) => {
+  expect(readText(path)).toMatch(/server\.close\(.*await node\.shutdown\(\).*server\.closeAllConnections\(/s);
+  const advised = numberIn(readText('docs/getting-started/production.md'), /Allow \[at least (\d+) s/);
+  expect(stopTime(readText(path))).toBeLessThanOrEqual(1000 * advised);
 });
 
 describe.for(Object.keys(services))('the Compose service %s', (name) => {

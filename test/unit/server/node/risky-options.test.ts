@@ -9,14 +9,12 @@ afterEach(async () => {
 
 test('an empty password and a misspelt acl cause a warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const { node } = await startServer({ saslUsers: { alice: '', bob: 'secret' }, logger: undefined });
+  const { node, log } = await startServer({ saslUsers: { alice: '', bob: 'secret' } });
   const session = await node.openSession();
   await session.create('/a', '', { acl: READ_ACL });
   await session.create('/b', '', { acls: READ_ACL } as never);
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    expect.stringContaining('"alice" is empty'),
-    expect.stringContaining('option acl'),
-  ]);
+  expect(log).toContainEqual(expect.stringMatching(/^warn .*"alice" is empty/));
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('option acl')]);
 });
 
 test.each([
