@@ -20,11 +20,11 @@ function checkFlag(value: unknown): { percent: number } {
   throw new TypeError('percent must be a number from 0 to 100');
 }
 
-export async function openFlags(node: EnsembleNode, output: Pick<Console, 'log' | 'error'>): Promise<Handler> {
+export async function openFlags(node: EnsembleNode, output: Pick<Console, 'log'>): Promise<Handler> {
   const flags = await SharedMap.open(node, '/flags', { codec: json(checkFlag) });
 
   // One instance at a time runs the job, and another takes over when its session expires.
-  const report = new Schedule(node.session, '/jobs/report', { every: 2000 }).on('failed', output.error);
+  const report = new Schedule(node.session, '/jobs/report', { every: 2000 });
   report.run(({ due }) => output.log(`report ${due.toISOString()}: ${flags.size} flags`));
 
   async function handle({ method, url = '', length, body }: FlagRequest): Promise<Reply> {

@@ -18,7 +18,7 @@ const options: ExploreOptions = {
     const wrong: string[] = [];
     let isWriting = true;
     sim.spawn(async ({ node, server, chance }) => {
-      const handle = await openFlags(node, { log: (line) => reports.push(line.split(' ')[1]), error: () => {} });
+      const handle = await openFlags(node, { log: (line) => reports.push(line.split(' ')[1]) });
       const send: Send = (method, url, body = '') =>
         handle({ method, url, length: String(body.length), body: async () => body });
       instances.set(server, send);

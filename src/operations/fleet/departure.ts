@@ -41,6 +41,8 @@ export class Departure {
   #goesOn = true;
   /** The instance that last showed that the fleet goes on. */
   #witness: number | undefined;
+  /** Whether that instance is finishing its own jobs. */
+  #isAwaited = false;
 
   constructor(host: DepartureHost) {
     this.#host = host;
@@ -56,7 +58,8 @@ export class Departure {
     if (this.#isReleased) this.#wakeup.notify();
   }
 
-  async wait(signal: AbortSignal): Promise<void> {
+  /** Waits beyond the time `due` only for an instance whose jobs still need the quorum. */
+  async wait(signal: AbortSignal, due: number): Promise<void> {
     const { node, clock } = this.#host;
     this.isDraining = false;
     // The shutdown continues at once, so the warning cannot wait for the loop.
@@ -64,8 +67,9 @@ export class Departure {
     if (!this.#isReleased) void this.#watchFleet();
     for (let ledAt = clock.now(); !this.#isOver; await this.#wakeup.wait(PERIOD)) {
       if (node.serving) ledAt = clock.now();
-      if (this.#isReleased || !this.#goesOn || (!this.#hadVote && clock.now() - ledAt >= ELECTION_WAIT))
-        return this.#end();
+      const isLate =
+        (clock.now() >= due && !this.#isAwaited) || (!this.#hadVote && clock.now() - ledAt >= ELECTION_WAIT);
+      if (this.#isReleased || !this.#goesOn || isLate) return this.#end();
     }
   }
 
@@ -130,6 +134,7 @@ export class Departure {
       if (!mightStay && (typeof found === 'string' || (found.isLeaving && !found.isDraining) || found.id === node.id))
         continue;
       this.#witness = id;
+      this.#isAwaited = typeof found !== 'string' && found.isDraining === true;
       return true;
     }
     return false;

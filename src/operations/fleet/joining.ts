@@ -68,7 +68,7 @@ function serviceOf(start: Start, ended: () => Promise<void>): Service {
     reconfiguring: () => host.warn(MANUAL_CHANGE),
     explainOutage: () => `Cause: ${outageReason(start, presence.member!)}`,
     shutdownBegun: () => presence.member?.membership.leave(),
-    beforeStop: (signal) => presence.member?.membership.handOver(signal),
+    beforeStop: (signal, due) => presence.member?.membership.handOver(signal, due),
     close: async () => void (await Promise.all([presence.member?.membership.signOff(), ended()])),
   };
 }

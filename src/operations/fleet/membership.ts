@@ -135,8 +135,8 @@ export class FleetMembership {
   }
 
   /** After {@link leave}, waits until the fleet no longer needs this instance. */
-  handOver(signal: AbortSignal): Promise<void> {
-    const departed = this.#departure!.wait(signal);
+  handOver(signal: AbortSignal, due: number): Promise<void> {
+    const departed = this.#departure!.wait(signal, due);
     this.#host.drained?.();
     return departed;
   }

@@ -266,7 +266,6 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       endKeptSession: (reason) => void this.#session?.end(reason),
       stop: () => this.stop(),
       halt: () => this.#end(null),
-      alarm: undefined,
     });
   }
 

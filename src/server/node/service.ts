@@ -69,10 +69,10 @@ export interface Service {
   /** The first step of a shutdown, which starts what must not wait for the application's jobs. */
   shutdownBegun?(): void;
   /**
-   * The step of a shutdown after the sessions are closed. It can open a session of its own. The shutdown continues if
-   * it fails, or when its time is up and `signal` aborts.
+   * The step of a shutdown after the sessions are closed. It must end at the time `due`, unless the jobs of another
+   * server still need this one. The shutdown continues if it fails, or when its time is up and `signal` aborts.
    */
-  beforeStop?(signal: AbortSignal): Promise<unknown> | undefined;
+  beforeStop?(signal: AbortSignal, due: number): Promise<unknown> | undefined;
   /** Never rejects. */
   close(): Promise<void>;
 }

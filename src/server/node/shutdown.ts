@@ -1,12 +1,10 @@
 import type { WaitOptions } from '../../api/kept-session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
-import type { Warn } from '../../base/validation/rules.ts';
 import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { onState } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
-import { silent } from '../../client/session/listeners.ts';
 import { abortable, until } from '../../io/async/waits.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { Service } from './service.ts';
@@ -24,9 +22,6 @@ const AFTER_JOBS = 1000;
 const RESERVE = 1000;
 const RESERVE_PER_JOB = 5;
 
-/** The steps that abandon the application's work if they time out. */
-const [JOBS, WRITES] = ['waiting for jobs and locks', 'waiting for writes'];
-
 /** The parts of a node that its shutdown uses. */
 export interface ShutdownHost {
   readonly sessions: Pick<Sessions, 'all' | 'drain' | 'control'>;
@@ -37,8 +32,6 @@ export interface ShutdownHost {
   stop(): Promise<void>;
   /** Stops without waiting for the handover. */
   halt(): void;
-  /** Reports lost work even without a logger. */
-  readonly alarm: Warn | undefined;
 }
 
 /** `signal` aborts when the step's time is up. The shutdown then continues, as it does if the step fails. */
@@ -99,18 +92,21 @@ export class Shutdown {
     // A step keeps its share of the reserve if a blocked event loop has delayed its start. Otherwise the burst of
     // aborting many jobs would leave no time to commit what became of them.
     const after = (share: number): number => Math.max((planned += share * reserve), clock.now() + share * reserve);
-    await this.#step(JOBS, end - reserve, () => drained, ended);
+    await this.#step('waiting for jobs and locks', end - reserve, () => drained, ended);
     await this.#step(null, after(0.2), () => this.interrupt(), ended);
-    await this.#step(WRITES, after(0.1), () => host.sessions.drain.seal(), ended);
+    await this.#step('waiting for writes', after(0.1), () => host.sessions.drain.seal(), ended);
     host.endKeptSession(reason);
     const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
     await this.#step('closing the sessions', after(0.2), closeAll, ended);
-    const prepare: ShutdownStep = (signal) => Promise.all(host.services.map((one) => one.beforeStop?.(signal)));
-    await this.#step('preparing to stop', after(0.1), prepare, ended);
+    const due = after(0.1);
+    const prepare: ShutdownStep = (signal) => Promise.all(host.services.map((one) => one.beforeStop?.(signal, due)));
+    const latest = given === undefined ? Math.max(due, start + JOBS_TIMEOUT + 0.6 * reserve) : due;
+    await this.#step('preparing to stop', latest, prepare, ended);
+    if (clock.now() > end) planned = Math.min(clock.now() + AFTER_JOBS, latest);
     const released = host.stop();
-    await this.#step('handing over leadership', after(0.1), () => released, ended);
+    await this.#step(null, after(0.1), () => released, ended);
     host.halt();
-    await this.#step('releasing the ports and the data directory', end, () => released);
+    await this.#step('releasing the ports and the data directory', after(0.3), () => released);
   }
 
   /**
@@ -140,9 +136,7 @@ export class Shutdown {
       await until(skip, until(over.signal, step(over.signal)));
     } catch (error) {
       if (name === null) return;
-      const isLoss = logger === silent && (name === JOBS || name === WRITES);
-      if (over.signal.aborted && isLoss) this.#host.alarm?.(`the shutdown timed out while ${name}, and abandons them`);
-      else if (over.signal.aborted) logger('warn', `the shutdown timed out while ${name}`, { server: id });
+      if (over.signal.aborted) logger('warn', `the shutdown timed out while ${name}`, { server: id });
       else if (!skip?.aborted) logger('warn', `the shutdown failed while ${name}`, { server: id, error });
     } finally {
       if (timer !== null) clock.clearTimer(timer);

@@ -47,7 +47,7 @@ export class Member {
       open: () => {},
       changed: this.#changed,
       shutdownBegun: () => membership?.leave(),
-      beforeStop: (signal) => membership?.handOver(signal),
+      beforeStop: (signal, due) => membership?.handOver(signal, due),
       close: async () => {
         if (node === this.node) this.isRunning = false;
         this.#changed();

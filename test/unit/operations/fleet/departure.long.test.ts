@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { voterIds } from '../../../../src/operations/fleet/policy.ts';
-import { Lock } from '../../../../src/recipes/index.ts';
+import { text as codec, Lock, Queue } from '../../../../src/recipes/index.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import type { FleetRig } from './fleet-rig.ts';
 import { shutDownSlowly, started, within, withRole } from './steps.ts';
@@ -71,6 +71,31 @@ test.each([1, 3, 5, 12])('a whole fleet of %i stops quickly', async (size) => {
   using rig = await started(size, { voters: Math.min(size, 3) });
   expect(await shutDown(rig, rig.instances)).toBeLessThan(2000);
   expect(linesWith(rig, 'which the fleet needs')).toEqual([]);
+});
+
+test.each(['leading', 'following', 'observing'])(
+  'a stopping fleet waits for a job of 20 s where it is %s',
+  async (role) => {
+    using rig = await started(4, { writes: false });
+    const { session } = all(rig, role)[0].node!;
+    const queue = new Queue(session, '/jobs', { codec });
+    const job = await rig.kernel.keepRunning(queue.put('long').then(() => queue.take()));
+    const done = rig.kernel.sleep(20_000).then(() => job.done());
+    const from = rig.kernel.now;
+    await rig.kernel.keepRunning(Promise.all([done, ...rig.instances.map(({ id }) => rig.sim.shutdown(id))]));
+    expect(rig.kernel.now - from).toBeLessThan(22_000);
+    expect([...linesWith(rig, 'which the fleet needs'), ...linesWith(rig, 'timed out')]).toEqual([]);
+  },
+);
+
+test('by default a voter that must leave waits less than 5 s for a successor', async () => {
+  using rig = await started(3);
+  const [first, second] = all(rig, 'following');
+  rig.crash(first, 'power');
+  const from = rig.kernel.now;
+  await rig.kernel.keepRunning(rig.sim.shutdown(second.id));
+  expect(Math.floor((rig.kernel.now - from) / 1000)).toBe(4);
+  expect(linesWith(rig, 'which the fleet needs')).toHaveLength(1);
 });
 
 test('the last instance stops quickly', async () => {
