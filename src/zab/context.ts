@@ -103,8 +103,8 @@ export interface ZabContext {
    * a ZabError with code BAD_OPTIONS if the text cannot be parsed.
    */
   activate(text: string, designatedLeader: number | null): void;
-  /** Ends the current role and starts a new election when the step ends. */
-  restartElection(reason: string): void;
+  /** Ends the role and starts an election when the step ends. A reason that a deployment can have is `info`. */
+  restartElection(reason: string, level?: 'info' | 'warn'): void;
   /** Whether the election link to the server is up. It is the fastest sign of a dead process. */
   electionLinkUp(peer: number): boolean;
 }

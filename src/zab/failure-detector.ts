@@ -155,6 +155,8 @@ export class FailureDetector {
     if (silent.length === 0 || quorum.isQuorum(alive)) return;
     this.#ctx.restartElection(
       `lost the quorum: no message from servers ${silent.join(', ')} for ${this.#timeout} ms (leaderTimeout)`,
+      // A server that has closed its connections might have been shut down.
+      silent.some((follower) => this.#ctx.electionLinkUp(follower)) ? 'warn' : 'info',
     );
   }
 
@@ -172,6 +174,8 @@ export class FailureDetector {
     const isWatched = this.#answersHeartbeats(leaderId);
     if (!isWatched || learner.lastHeard > this.#beatAt) this.#heard.set(leaderId, this.#beat);
     this.#beat++;
+    // After a handover, this server might never have heard from a leader that already expects its heartbeats.
+    if (learner.hasExtendedLeader && this.#ctx.reachability.probes(leaderId) === undefined) this.greet(leaderId);
     if (!isWatched || this.#omitsHeartbeat(learner)) return;
     const suspects = this.#suspects;
     // After an outage of both ports, the quorum link gets a full timeout for its retransmission.
@@ -234,7 +238,9 @@ export class FailureDetector {
 
   #leave(leaderId: number, evidence: string): void {
     if (!this.#isSuspicious(leaderId)) this.silentLeader = leaderId;
-    this.#ctx.restartElection(`no message from the leader for ${this.#timeout} ms (leaderTimeout), ${evidence}`);
+    this.#ctx.restartElection(
+      `no message from the leader for ${this.#timeout} ms (leaderTimeout), ${evidence} (server ${leaderId})`,
+    );
   }
 
   /** Whether the server has recently indicated that it does not hear from this server's leader. */

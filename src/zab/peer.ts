@@ -89,7 +89,7 @@ export class Peer implements ZabContext {
   #probeAt = 0;
   /** The epoch in this server's own vote in the current election. */
   #votedEpoch = 0;
-  #leaveReason: string | null = null;
+  #leaveReason: { readonly reason: string; readonly level: 'info' | 'warn' } | null = null;
   /** The server that leads when the role has ended. Null: an election finds one. */
   #nextLeader: number | null = null;
   /** The early links, in order of arrival. */
@@ -166,8 +166,8 @@ export class Peer implements ZabContext {
     return this.#slowLeadership.durableSeq === this.out.seq;
   }
 
-  restartElection(reason: string): void {
-    this.#leaveReason ??= reason;
+  restartElection(reason: string, level: 'info' | 'warn' = 'warn'): void {
+    this.#leaveReason ??= { reason, level };
   }
 
   activate(text: string, designatedLeader: number | null): void {
@@ -187,7 +187,10 @@ export class Peer implements ZabContext {
     // Learners that were kept in case this server was designated would otherwise wait for `initLimit`.
     if (isSameLeader && isSameRole) return this.#refuseLinks();
     const next = designatedLeader === null ? 'the leader is no longer a voter' : `server ${designatedLeader} leads`;
-    this.restartElection(`the membership has changed, and ${isSameLeader ? 'this server has a new role' : next}`);
+    this.restartElection(
+      `the membership has changed, and ${isSameLeader ? 'this server has a new role' : next}`,
+      'info',
+    );
     this.#nextLeader = designatedLeader;
   }
 
@@ -500,7 +503,7 @@ export class Peer implements ZabContext {
     if (ensemble.setLogged(last)) {
       this.out.act({ kind: 'serversChanged' });
       const text = describeConfig(ensemble.pending ?? '');
-      this.out.log('warn', `pending reconfiguration in the log, so the old and new quorums are both required: ${text}`);
+      this.out.log('info', `pending reconfiguration in the log, so the old and new quorums are both required: ${text}`);
     }
     // Basic election messages carry no membership, so servers could not learn about new members.
     const isFast = this.algorithm === 'fast' || ensemble.learnsFromVotes;
@@ -571,14 +574,14 @@ export class Peer implements ZabContext {
   /** Leaves the role if a step has requested it. The new role can immediately request the same. */
   #settle(): void {
     while (this.#leaveReason !== null) {
-      const reason = this.#leaveReason;
+      const { reason, level } = this.#leaveReason;
       const next = this.#nextLeader;
       const role = this.#role;
       this.#leaveReason = null;
       this.#nextLeader = null;
       if (role.kind === 'stopped') return;
       if (role instanceof HistoryFetch) this.out.log('info', `stopped fetching a history: ${reason}`);
-      else if (role.kind !== 'looking') this.out.log('warn', `stopped ${role.kind}: ${reason}`);
+      else if (role.kind !== 'looking') this.out.log(level, `stopped ${role.kind}: ${reason}`);
       if (next !== null && role.kind !== 'looking') this.#handOver(role, next);
       else {
         this.#endRole();
@@ -699,7 +702,8 @@ export class Peer implements ZabContext {
   }
 
   #warnAboutConfig(from: number, text: string): void {
-    if (this.#foreignConfig === text) return;
+    // A vote can overtake the commit of its configuration, which this server then gets from its leader.
+    if (this.#foreignConfig === text || (this.kind !== 'looking' && this.config.ensemble.learnsFromVotes)) return;
     this.#foreignConfig = text;
     this.out.log(
       'warn',

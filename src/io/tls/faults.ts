@@ -68,5 +68,18 @@ export function clientFault(error: SystemError, isOpen: boolean, hasCertificate:
   return { code: fault, reason: `${text}: ${reason}` };
 }
 
+export const DISCONNECTED = 'it disconnected during the TLS handshake';
+export const NO_CLIENT_CERTIFICATE = 'it presented no certificate';
+
+/** Why the handshake of an incoming connection has failed. */
+export function handshakeFault({ code = '', reason, message }: SystemError): string {
+  if (code === 'ECONNRESET' || code === 'EPIPE') return DISCONNECTED;
+  if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CLIENT_CERTIFICATE;
+  return `the TLS handshake failed: ${reason ?? message}`;
+}
+
+/** A process that stops disconnects in any phase. One that rejects a certificate reports that itself. */
+export const levelOfRefusal = (reason: string): 'info' | 'warn' => (reason.endsWith(DISCONNECTED) ? 'info' : 'warn');
+
 /** If connecting to several addresses fails, the Node.js error has no message. */
 export const textOf = (error: SystemError): string => error.message || error.code || String(error);

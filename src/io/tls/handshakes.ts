@@ -5,7 +5,7 @@ import { Fifo } from '../../base/util/fifo.ts';
 import { clearTimeout, setImmediate, setTimeout } from '../../base/util/host-timers.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import { contextOptions, ReloadableTls } from './context.ts';
-import { certificateFault, type SystemError } from './faults.ts';
+import { certificateFault, DISCONNECTED, handshakeFault, NO_CLIENT_CERTIFICATE } from './faults.ts';
 import { rawSocketOf } from './raw-socket.ts';
 import type { SecretKey } from './secret-key.ts';
 import { asksForSecret, IS_RELAYED, SecretServer } from './secret-server.ts';
@@ -20,9 +20,6 @@ const TLS_HANDSHAKE = 0x16;
 /** A TLS record begins with its type, version and length. */
 const RECORD_HEADER = 5;
 const MAX_RECORD = RECORD_HEADER + 0x4000;
-
-const DISCONNECTED = 'it disconnected during the TLS handshake';
-const NO_CERTIFICATE = 'it presented no certificate';
 
 /** The listening port that accepted a connection. */
 export interface Acceptor {
@@ -180,7 +177,7 @@ export class Handshakes {
     const raw = rawSocketOf(socket);
     socket.allowHalfOpen = true;
     const certificate = clientAuth === 'none' ? undefined : socket.getPeerX509Certificate();
-    if (certificate === undefined && clientAuth === 'need') return this.#refuse(raw, NO_CERTIFICATE);
+    if (certificate === undefined && clientAuth === 'need') return this.#refuse(raw, NO_CLIENT_CERTIFICATE);
     if (certificate !== undefined) {
       const fault = trust.verify(socket, 'clientAuth');
       if (fault !== undefined) return this.#refuse(raw, badCertificate(fault));
@@ -256,9 +253,3 @@ const hasWholeRecord = (bytes: Buffer): boolean =>
   bytes.length >= RECORD_HEADER && bytes.length >= Math.min(RECORD_HEADER + bytes.readUInt16BE(3), MAX_RECORD);
 
 const badCertificate = (code: unknown): string => `its certificate ${certificateFault(String(code))}`;
-
-function handshakeFault({ code = '', reason, message }: SystemError): string {
-  if (code === 'ECONNRESET') return DISCONNECTED;
-  if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE;
-  return `the TLS handshake failed: ${reason ?? message}`;
-}

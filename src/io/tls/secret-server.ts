@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { setImmediate } from '../../base/util/host-timers.ts';
-import type { SystemError } from './faults.ts';
+import { handshakeFault, type SystemError } from './faults.ts';
 import { rawSocketOf } from './raw-socket.ts';
 import { NAME_SUFFIX, randomKey, type SecretKey } from './secret-key.ts';
 import { IS_BUN, peerKeyOf, secretOptions } from './secret-pinning.ts';
@@ -70,8 +70,7 @@ export class SecretServer {
       server.on('tlsClientError', (error: SystemError, socket) => {
         // Bun reports this verdict on the chain although it continues with `secureConnection`.
         if (error.code === 'DEPTH_ZERO_SELF_SIGNED_CERT') return;
-        const cause = index < 0 ? WRONG_SECRET : `the TLS handshake failed: ${error.reason ?? error.message}`;
-        if (socket) refuse(socket, cause);
+        if (socket) refuse(socket, index < 0 ? WRONG_SECRET : handshakeFault(error));
       });
       return server;
     };

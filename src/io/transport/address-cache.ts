@@ -1,5 +1,5 @@
 import { isIpAddress } from '../../base/util/ip-address.ts';
-import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { OutageLog } from '../../base/util/outage-log.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
@@ -32,7 +32,7 @@ export class AddressCache implements Sockets {
   readonly #logger: Logger;
   readonly #queue: LookupQueue;
   readonly #lookups = new Map<string, Lookup>();
-  readonly #throttle = new LogThrottle();
+  readonly #outages = new OutageLog<string>();
   #names: ReadonlySet<string> = new Set();
   #timer: TimerHandle | null = null;
 
@@ -128,7 +128,6 @@ export class AddressCache implements Sockets {
 
   /** With several addresses the choice is left to the sockets, which can try them concurrently. */
   #resolved(name: string): string {
-    if (this.#throttle.forget(name)) this.#logger('info', `${name} can be resolved again`);
     const addresses = this.#known.get(name);
     return addresses?.length === 1 ? addresses[0] : name;
   }
@@ -137,7 +136,7 @@ export class AddressCache implements Sockets {
   #fallback(name: string, addresses: string[], reason: string): string {
     const address = addresses.shift() as string;
     addresses.push(address);
-    const level = this.#throttle.admits(name, this.#clock.now()) ? 'warn' : 'debug';
+    const level = this.#outages.levelOf(name, this.#clock.now());
     this.#logger(level, `Cannot resolve ${name}; using its last known address ${address}`, { reason });
     return address;
   }
@@ -157,6 +156,7 @@ export class AddressCache implements Sockets {
   }
 
   #remember(name: string, addresses: readonly string[]): void {
+    if (this.#outages.end(name)) this.#logger('info', `${name} can be resolved again`);
     if (!this.#names.has(name)) return;
     const known = this.#known.get(name);
     // Unchanged addresses keep their rotation: with slow DNS, every attempt would otherwise dial the first one.

@@ -4,6 +4,7 @@ import { LogThrottle } from '../../base/util/log-throttle.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { ByteSocket, Listener, SocketHandler, Sockets } from '../../seams/sockets.ts';
+import { levelOfRefusal } from '../tls/faults.ts';
 import { firstOfEachFamily, type ListenDone, listenOnEach, logSkipped } from './listen-addresses.ts';
 
 /** Wait before the next attempt, ms. It doubles from the first value to the last. */
@@ -108,7 +109,7 @@ class PortOpener {
     let name = this.#name;
     const acceptFailed = (reason: string): void => {
       if (this.#throttle.admits(reason, clock.now()))
-        logger('warn', `could not accept a connection on ${name}`, { reason });
+        logger(levelOfRefusal(reason), `could not accept a connection on ${name}`, { reason });
     };
     const listen = (address: string, at: number, done: ListenDone): void =>
       sockets.listen(address, at, accept, done, acceptFailed);

@@ -19,7 +19,7 @@ const NOT_AUTHENTICATED = 'it did not authenticate, and serverRequireSasl is ena
 export const UNEXPECTED_SASL = 'it attempted SASL authentication, which is disabled on this server';
 
 /** Every instance of a fleet uses SASL, so one that does not finish the exchange is slow, or has given up. */
-const isOfFleet = (auth: QuorumAuth | null): boolean => auth?.loginTo !== undefined;
+export const isOfFleet = (auth: QuorumAuth | null): boolean => auth?.loginTo !== undefined;
 /** The reasons for an unfinished exchange, at the connecting and at the accepting server. */
 export const noSaslResponse = (auth: QuorumAuth | null): string =>
   `no response to the authentication request${isOfFleet(auth) ? '' : '; is SASL enabled on the other server?'}`;

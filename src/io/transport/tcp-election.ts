@@ -1,7 +1,9 @@
+import type { TlsFault } from '../../base/model/errors.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { OutageLog } from '../../base/util/outage-log.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
-import type { Logger } from '../../seams/logger.ts';
+import type { Logger, LogLevel } from '../../seams/logger.ts';
 import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
 import type { ServerAddress, TransportHandler } from '../../seams/transport.ts';
 import type { ElectionMessage } from '../../zab/messages.ts';
@@ -19,6 +21,7 @@ import { startsAuthentication } from '../wire/quorum-auth.ts';
 import type { AddressCache } from './address-cache.ts';
 import {
   authTo,
+  isOfFleet,
   noSaslRequest,
   noSaslResponse,
   type QuorumAuth,
@@ -102,8 +105,6 @@ interface ElectionPeer {
    * Since when the server can be reached but does not connect back; null if that is not the case.
    */
   reachedSince: number | null;
-  /** Whether the missing connection has been logged. */
-  isReportedDown: boolean;
 }
 
 /**
@@ -113,6 +114,8 @@ interface ElectionPeer {
 class ElectionConnection implements SocketHandler {
   socket!: ByteSocket;
   hasOpened = false;
+  /** Whether one side has refused the credentials of the other. No restart explains that. */
+  isRefused = false;
   /** The handler of the current phase. */
   phase: Partial<SocketHandler> = {};
   readonly #socketClosed: ElectionManagerOptions['socketClosed'];
@@ -134,7 +137,9 @@ class ElectionConnection implements SocketHandler {
     this.phase.ended?.();
   }
 
-  closed(reason: string): void {
+  closed(reason: string, code?: TlsFault): void {
+    // A port that closes during the handshake looks like one without TLS.
+    this.isRefused ||= code !== undefined && code !== 'TLS_PLAIN_PORT';
     this.phase.closed?.(reason);
     this.#socketClosed(this.socket);
   }
@@ -157,6 +162,7 @@ export class ElectionManager {
   /** Limits repeated log lines about other servers, and about refused connections. */
   readonly #peerLogThrottle = new LogThrottle();
   readonly #refusalLogThrottle = new LogThrottle();
+  readonly #outages = new OutageLog<number>();
   #rejected = 0;
   #closed = false;
 
@@ -184,7 +190,6 @@ export class ElectionManager {
       retryAfter: RETRY_FIRST,
       retryTimer: null,
       reachedSince: null,
-      isReportedDown: false,
     };
     this.#peers.set(address.id, peer);
     return peer;
@@ -207,6 +212,7 @@ export class ElectionManager {
   #forget(peer: ElectionPeer): void {
     this.#stopRetry(peer);
     this.#peers.delete(peer.address.id);
+    this.#outages.end(peer.address.id);
     for (const connection of [peer.attempt, peer.link]) connection?.socket.destroy();
     peer.attempt = null;
     peer.link = null;
@@ -301,7 +307,11 @@ export class ElectionManager {
         const done = (error: string | null, rest: Uint8Array): void => (error === null ? ready(rest) : abandon(error));
         failure = noSaslResponse(logins);
         const login = QuorumHandshake.dial(connection.socket, logins.login, logins.random, done, logins.rejection);
-        connection.phase.data = (chunk) => login.data(chunk);
+        connection.phase.data = (chunk) => {
+          login.data(chunk);
+          // In a fleet, a deployment can give the address to another instance.
+          connection.isRefused = login.failure !== null && !isOfFleet(logins);
+        };
         connection.phase.ended = () => abandon(login.failure ?? failure);
       },
       closed: (reason) => {
@@ -348,7 +358,7 @@ export class ElectionManager {
     const now = this.#options.clock.now();
     peer.reachedSince ??= now;
     if (now - peer.reachedSince >= CONNECT_BACK_TIMEOUT)
-      this.#logUnreachable(peer, 'it is reachable but does not connect back to this server');
+      this.#logUnreachable(peer, 'it is reachable but does not connect back to this server', true);
     peer.retryAfter = Math.max(peer.retryAfter, KNOCK_TIMEOUT);
     this.#retryLater(peer);
   }
@@ -360,7 +370,7 @@ export class ElectionManager {
     if (peer.link !== null) return;
     if (!peer.isMember) return this.#forget(peer);
     peer.reachedSince = null;
-    this.#logUnreachable(peer, reason);
+    this.#logUnreachable(peer, reason, connection.isRefused);
     // The attempt itself has been the backoff.
     if (duration >= RETRY_LAST) peer.retryAfter = RETRY_FIRST;
     this.#retryLater(peer);
@@ -368,11 +378,11 @@ export class ElectionManager {
   }
 
   /** Logs that there is no connection to `peer`, in ZooKeeper's wording, because operators search for it. */
-  #logUnreachable(peer: ElectionPeer, reason: string): void {
+  #logUnreachable({ address }: ElectionPeer, reason: string, isFault: boolean): void {
     const { clock, logger } = this.#options;
-    const isDue = this.#peerLogThrottle.admits(`none ${peer.address.id}`, clock.now());
-    logger(isDue ? 'warn' : 'debug', `Cannot open channel to ${nameOf(peer.address)}`, { reason });
-    if (isDue) peer.isReportedDown = true;
+    const level = this.#outages.levelOf(address.id, clock.now());
+    const isDue = isFault && this.#peerLogThrottle.admits(`none ${address.id}`, clock.now());
+    logger(isDue ? 'warn' : isFault ? 'debug' : level, `Cannot open channel to ${nameOf(address)}`, { reason });
   }
 
   #retryLater(peer: ElectionPeer): void {
@@ -533,14 +543,12 @@ export class ElectionManager {
   #reject({ socket }: ElectionConnection, reason: string): void {
     socket.destroy();
     if (this.#closed) return;
-    this.#rejected++;
+    const refused = ++this.#rejected;
     const { remote } = socket;
     const isDue = this.#refusalLogThrottle.admits(remote.slice(0, remote.lastIndexOf(':')), this.#options.clock.now());
-    this.#options.logger(isDue ? 'warn' : 'debug', 'election connection refused', {
-      remote,
-      reason,
-      refused: this.#rejected,
-    });
+    // An instance gets connections for the last owner of its address. Its discovery port reports a wrong secret.
+    const level = isOfFleet(this.#options.logins) ? 'info' : 'warn';
+    this.#options.logger(isDue ? level : 'debug', 'election connection refused', { remote, reason, refused });
   }
 
   // ---- established links ----
@@ -555,9 +563,7 @@ export class ElectionManager {
     // A knock that connects later would end this link.
     if (peer.attempt?.hasOpened === false) peer.attempt.socket.destroy();
     peer.reachedSince = null;
-    this.#peerLogThrottle.forget(`none ${peer.address.id}`);
-    if (peer.isReportedDown) this.#options.logger('info', `Opened channel to ${nameOf(peer.address)}`);
-    peer.isReportedDown = false;
+    if (this.#outages.end(peer.address.id)) this.#options.logger('info', `Opened channel to ${nameOf(peer.address)}`);
     const decoder = new ElectionDecoder({ header: false, algorithm: this.#options.algorithm });
     const messages: ElectionMessage[] = [];
     connection.phase = {
@@ -570,10 +576,11 @@ export class ElectionManager {
         }
         for (const message of messages) this.#deliver(peer, connection, message);
         messages.length = 0;
-        if (bad !== null) this.#lost(peer, connection, `bad input: ${bad.message}`);
+        if (bad !== null) this.#lost(peer, connection, `bad input: ${bad.message}`, 'warn');
       },
       ended: () => this.#lost(peer, connection, 'closed by the other side'),
-      closed: (reason) => this.#lost(peer, connection, reason || 'closed by the other side'),
+      closed: (reason) =>
+        this.#lost(peer, connection, reason || 'closed by the other side', connection.isRefused ? 'warn' : 'info'),
     };
     this.#handler.electionLink(peer.address.id, true);
     peer.waiting ??= peer.last;
@@ -598,12 +605,11 @@ export class ElectionManager {
     connection.socket.write(w.view(), () => this.#write(peer, connection));
   }
 
-  #lost(peer: ElectionPeer, connection: ElectionConnection, reason: string): void {
+  #lost(peer: ElectionPeer, connection: ElectionConnection, reason: string, level: LogLevel = 'info'): void {
     connection.socket.destroy();
     if (this.#closed || peer.link !== connection) return;
-    const isDue = this.#peerLogThrottle.admits(`lost ${peer.address.id}`, this.#options.clock.now());
-    this.#options.logger(isDue ? 'warn' : 'debug', `Connection broken for id ${peer.address.id}`, { reason });
-    if (isDue) peer.isReportedDown = true;
+    const isDue = this.#peerLogThrottle.admits(`${level} ${peer.address.id}`, this.#options.clock.now());
+    this.#options.logger(isDue ? level : 'debug', `Connection broken for id ${peer.address.id}`, { reason });
     this.#drop(peer, reason);
     if (peer.isMember) this.#retryLater(peer);
     else this.#forget(peer);

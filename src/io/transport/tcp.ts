@@ -274,7 +274,7 @@ class TcpTransport implements OpenTransport {
     const { clock, logger } = this.#options;
     const where = `leader ${id} at quorum address ${host}:${quorumPort}`;
     if (reason !== null) {
-      const level = this.#unreachable.admits(`${id}`, clock.now()) ? 'warn' : 'debug';
+      const level = this.#unreachable.admits(`${id}`, clock.now()) ? 'info' : 'debug';
       logger(level, `Cannot connect to ${where}`, { reason });
     } else if (this.#unreachable.forget(`${id}`)) logger('info', `Connected to ${where}`);
   }

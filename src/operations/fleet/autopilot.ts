@@ -71,6 +71,8 @@ export class Autopilot {
   #nextVoters: readonly number[] = [];
   /** The verdict, the shutdowns and the connections that were last pinged with it. */
   #announced: unknown;
+  /** The instances that were up and have announced no shutdown, each with whether it was a follower. */
+  readonly #running = new Map<number, boolean>();
   #isOversized = false;
   #shortOfSpace: readonly number[] = [];
   #riskySince: number | undefined;
@@ -96,6 +98,7 @@ export class Autopilot {
       const instances = this.#history.update(survey, members, guidance);
       const { voters, replaceAfter, stableAfter } = guidance.autopilot;
       const view: FleetView = { voters, replaceAfter, stableAfter, leaderId: node.id, members, instances };
+      this.#checkFailures(view);
       this.#checkSize(survey.progress.length);
       this.#checkSpace(instances.flatMap(({ id, isShortOfSpace }) => (isShortOfSpace ? id : [])));
       const assessment = this.#assess(coarsened(view));
@@ -114,6 +117,20 @@ export class Autopilot {
       const links = survey.progress.map(({ id, connection }) => [id, connection < 0]);
       this.#announced = [verdict, this.#releases.leaving, links];
       if (!isSameData(this.#announced, before)) replica.ping();
+    }
+  }
+
+  /** Only the leader can tell a failure from a shutdown, or from the reconnection of an instance with a new role. */
+  #checkFailures({ instances, members, stableAfter }: FleetView): void {
+    const { node, clock, logger } = this.#host;
+    for (const { id, isUp, isFollower, isLeaving, isSynchronising, duration, spec } of instances) {
+      if (isUp && !isLeaving) this.#running.set(id, isFollower);
+      if (!isLeaving && (isUp || isSynchronising || duration < stableAfter)) continue;
+      const hasFailed = !isLeaving && this.#running.get(id) === voterIds(members).includes(id);
+      this.#running.delete(id);
+      if (!hasFailed || !this.#throttle.admits(`down ${id}`, clock.now())) continue;
+      const name = `server ${id}${spec === undefined ? '' : ` at ${formatAddress(addressOf(spec))}`}`;
+      logger('warn', `autopilot: ${name} is down or late, and has announced no shutdown`, { server: node.id });
     }
   }
 
@@ -182,8 +199,10 @@ export class Autopilot {
       const { message } = asError(error);
       if (signal.aborted) return;
       this.#record(decision, message);
+      // Instances that shut down together can end each other's replacement.
+      const level = this.#releases.leaving.length > 0 ? 'info' : 'warn';
       if (this.#throttle.admits(message, clock.now()))
-        logger('warn', `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
+        logger(level, `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
     } finally {
       this.#nextVoters = [];
     }

@@ -1,4 +1,5 @@
 import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { levelOfRefusal } from '../../io/tls/faults.ts';
 import { portUnavailable } from '../../io/transport/open-port.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { ByteSocket, Listener, SocketHandler } from '../../seams/sockets.ts';
@@ -89,6 +90,6 @@ export class DiscoveryPort {
 
   #logRefusal(kind: string, reason: string): void {
     if (this.#throttle.admits(kind, this.#parts.clock.now()))
-      this.#logger('warn', 'refused a connection to the discovery port', { reason });
+      this.#logger(levelOfRefusal(reason), 'refused a connection to the discovery port', { reason });
   }
 }

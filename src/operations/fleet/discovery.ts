@@ -1,5 +1,5 @@
 import { asError } from '../../base/util/assert.ts';
-import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { OutageLog } from '../../base/util/outage-log.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import { type Address, type DiscoverySource, parseList } from '../../server/membership/instance-address.ts';
@@ -29,7 +29,7 @@ export interface DiscoveryHost {
 /** Evaluates `discover` periodically, and keeps its last result. */
 export class Discovery {
   readonly #host: DiscoveryHost;
-  readonly #throttle = new LogThrottle();
+  readonly #outage = new OutageLog<void>();
   #startedAt = Number.NEGATIVE_INFINITY;
   #inFlight: Promise<Discovered> | null = null;
   #last: (Discovered & { readonly at: number }) | null = null;
@@ -58,7 +58,7 @@ export class Discovery {
     const now = this.#host.clock.now();
     const left = this.#startedAt + (this.#inFlight === null ? period : TIMEOUT) - now;
     if (left > 0) return left;
-    if (this.#inFlight !== null) this.#warn(NOT_RETURNING);
+    if (this.#inFlight !== null) this.#logFailure(NOT_RETURNING);
     this.#startedAt = now;
     void this.#evaluate();
     return TIMEOUT;
@@ -71,14 +71,15 @@ export class Discovery {
     if (this.#inFlight === evaluation) this.#inFlight = null;
     this.#last = { ...result, at: this.#host.clock.now() };
     // A list of names often has one whose instance is down.
-    if (result.addresses.length === 0) this.#warn(result.failures[0]);
-    else if (this.#throttle.forget('')) this.#host.logger('info', 'discovery works again');
+    if (result.addresses.length === 0) this.#logFailure(result.failures[0]);
+    else if (this.#outage.end()) this.#host.logger('info', 'discovery works again');
     this.#host.returned(result.addresses);
   }
 
-  #warn(cause: string): void {
+  /** DNS lists no instance for a moment while a whole fleet starts or stops. */
+  #logFailure(cause: string): void {
     const { clock, logger } = this.#host;
-    if (this.#throttle.admits('', clock.now())) logger('warn', `discovery finds no instances: ${cause}`);
+    logger(this.#outage.levelOf(undefined, clock.now()), `discovery finds no instances: ${cause}`);
   }
 }
 

@@ -29,6 +29,8 @@ import { compareHistories, compareVotes, NO_VOTE, sameLeader, sameVote, type Vot
 
 const MIN_RESEND_DELAY = 200;
 const MAX_RESEND_DELAY = 2000;
+/** How long an election lasts before it warns of missing voters, in ms. Servers start and stop seconds apart. */
+const PATIENCE = 5000;
 
 /** The vote of a server that follows or leads. */
 interface SettledVote extends Vote {
@@ -52,12 +54,14 @@ export class FastElection implements ElectionRun {
   /** The voters that were sent no vote because they were silent. */
   readonly #unheard = new Set<number>();
   readonly #own: Vote;
+  readonly #warnAt: number;
   readonly #candidacy: Candidacy;
   readonly #ctx: ZabContext;
 
   constructor(ctx: ZabContext, lastRound: number) {
     this.#ctx = ctx;
     this.round = lastRound + 1;
+    this.#warnAt = ctx.now + PATIENCE;
     const { config, history } = ctx;
     this.#own = config.quorum.isVoter(config.id)
       ? { leader: config.id, zxid: history.lastLogged, peerEpoch: history.reachedEpoch }
@@ -122,8 +126,8 @@ export class FastElection implements ElectionRun {
       const leading = config.quorum.isCurrentVoter(config.id) ? undefined : this.#leading();
       if (leading !== undefined) return { vote: leading, round: leading.round };
       this.#resendWait = Math.min(this.#resendWait * 2, MAX_RESEND_DELAY);
-      if (this.#resendWait === MAX_RESEND_DELAY) this.#ctx.screen.logWaitReason();
-      if (this.#candidacy.isCutOff)
+      if (now >= this.#warnAt) this.#ctx.screen.logWaitReason();
+      if (now >= this.#warnAt && this.#candidacy.isCutOff)
         this.#ctx.screen.warn('not standing for election: the reachable voters do not form a quorum');
       out.act({ kind: 'reconnectElection', only: this.#needsObservers ? undefined : config.quorum.ids });
       this.#broadcast();

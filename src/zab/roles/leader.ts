@@ -348,7 +348,7 @@ export class Leader {
       return true;
     }
     if (counterOf(this.#lastProposed) >= THRESHOLDS.lastCounter) {
-      this.#ctx.restartElection('the zxid counter of this epoch is exhausted');
+      this.#ctx.restartElection('the zxid counter of this epoch is exhausted', 'info');
       return false;
     }
     this.#propose(request, from);
@@ -399,7 +399,7 @@ export class Leader {
     if (this.#phase === 'broadcast' || this.#ctx.config.quorum.isQuorum(this.#identifiedVoters())) return;
     const isTransferring = [...this.#handles.values()].some((h) => h.bit !== 0 && !h.isWaiting);
     if (isTransferring && this.#ctx.now - this.#advancedAt < this.#ctx.config.initTime) return;
-    this.#ctx.restartElection(`server ${voter} has moved on to a later election before a quorum connected`);
+    this.#ctx.restartElection(`server ${voter} has moved on to a later election before a quorum connected`, 'info');
   }
 
   tick(): void {
@@ -421,7 +421,7 @@ export class Leader {
     }
     let alive = this.#self;
     for (const h of this.#handles.values()) if (h.forwarding) alive |= h.bit;
-    if (!config.quorum.isQuorum(alive)) return this.#ctx.restartElection('lost the quorum of followers');
+    if (!config.quorum.isQuorum(alive)) return this.#ctx.restartElection('lost the quorum of followers', 'info');
     this.#commitIdentity();
     this.pingAll();
   }
@@ -509,7 +509,7 @@ export class Leader {
       const { history } = this.#ctx;
       const reason = `it has accepted epoch ${handle.acceptedEpoch}, which is later than the leader's epoch ${this.#epoch}`;
       history.heardEpoch = Math.max(history.heardEpoch, handle.acceptedEpoch);
-      this.#ctx.restartElection(`server ${handle.serverId}: ${reason}`);
+      this.#ctx.restartElection(`server ${handle.serverId}: ${reason}`, 'info');
       return this.#drop(handle, reason);
     }
     // The learner might persist the epoch before this server does. The epoch belongs to this server only once a quorum
@@ -542,6 +542,7 @@ export class Leader {
       if (!isEmpty && ahead > 0) {
         return this.#ctx.restartElection(
           `server ${h.serverId} has a longer history: epoch ${h.currentEpoch}, ${formatZxid(h.lastZxid)}`,
+          'info',
         );
       }
       this.#promised |= h.bit;

@@ -162,7 +162,7 @@ export abstract class Learner {
   }
 
   /** Whether the leader speaks this library's protocol extension. */
-  protected get hasExtendedLeader(): boolean {
+  get hasExtendedLeader(): boolean {
     return this.#extension !== undefined;
   }
 
@@ -235,9 +235,9 @@ export abstract class Learner {
   closed(link: LinkToken, reason: string): void {
     if (link !== this.link) return;
     this.link = null;
-    if (this.#phase !== 'connecting') return this.ctx.restartElection(`lost the connection to the leader: ${reason}`);
+    if (this.#phase !== 'connecting') return this.#leave(`lost the connection to the leader: ${reason}`);
     // A leader opens its port once it knows that it leads. A leader without an election link is most likely dead.
-    if (!this.ctx.electionLinkUp(this.leaderId)) return this.ctx.restartElection(`cannot reach the leader: ${reason}`);
+    if (!this.ctx.electionLinkUp(this.leaderId)) return this.#leave(`cannot reach the leader: ${reason}`);
     if (this.ctx.now >= this.#dialUntil) return this.blocked(reason);
     this.#redialAt = this.ctx.now + DIAL_RETRY_DELAY;
   }
@@ -245,7 +245,12 @@ export abstract class Learner {
   /** The leader responds on its election port, but its quorum port does not work. */
   blocked(reason: string): void {
     this.ctx.reachability.setBlocked(this.leaderId, true);
-    this.ctx.restartElection(`cannot reach the leader: ${reason}`);
+    this.ctx.restartElection(`cannot reach the leader: ${reason} (server ${this.leaderId})`);
+  }
+
+  /** Leaves a leader that has stopped or resigned. */
+  #leave(reason: string): void {
+    this.ctx.restartElection(reason, 'info');
   }
 
   /**
@@ -253,13 +258,12 @@ export abstract class Learner {
    * (ZOOKEEPER-3109).
    */
   overtaken(voter: number): void {
-    if (voter === this.leaderId && this.#phase === 'connecting')
-      this.ctx.restartElection('the leader has started a new election');
+    if (voter === this.leaderId && this.#phase === 'connecting') this.#leave('the leader has started a new election');
   }
 
   electionLinkDown(peer: number): void {
     if (peer === this.leaderId && this.#phase === 'connecting')
-      this.ctx.restartElection('the leader disconnected before it could be reached');
+      this.#leave('the leader disconnected before it could be reached');
   }
 
   tick(): void {

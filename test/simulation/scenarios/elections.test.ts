@@ -139,7 +139,7 @@ test('ZOOKEEPER-3109: a leader whose only supporter changes its vote at the last
   // By initLimit it would be 20 s.
   expect(sim.now - changed).toBeLessThan(3000);
   expect(sim.story(200)).toContain(
-    'server 2  warn: stopped leading: server 1 has moved on to a later election before a quorum connected',
+    'server 2  info: stopped leading: server 1 has moved on to a later election before a quorum connected',
   );
   expect(seen.has('3 serves', seen.find('3 dies'))).toBe(false);
   sim.filterVotes(null);

@@ -152,13 +152,12 @@ describe('a server without a quorum', () => {
     // An operator sees at once whom it cannot reach, and why.
     const address = `${two.host}:${two.electionPort}`;
     await server.says(
-      new RegExp(`WARN {2}Cannot open channel to 2 at election address ${address} reason=.*ECONNREFUSED`),
-      'stderr',
+      new RegExp(`INFO {2}Cannot open channel to 2 at election address ${address} reason=.*ECONNREFUSED`),
     );
     const { code, stdout, stderr } = await server.stop('SIGTERM');
     expect([code, stdout]).toEqual([0, expect.stringMatching(/stopped\n$/)]);
     expect(stderr).toMatch(
-      /^\S+ WARN {2}\S+: autopurge[^\n]*\n\S+ WARN {2}\S+: clientPort is not set: no client can connect\n\S+ WARN {2}Cannot open [^\n]*\n$/,
+      /^\S+ WARN {2}\S+: autopurge[^\n]*\n\S+ WARN {2}\S+: clientPort is not set: no client can connect\n$/,
     );
   });
 });

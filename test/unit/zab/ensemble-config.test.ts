@@ -347,7 +347,7 @@ describe('a server among other members', () => {
 
   it('ignores votes with a newer membership while it follows, because its leader will send it', () => {
     const looking = following();
-    expect(looking.vote(third('100000000'))).toEqual(['warn ignoring the votes of s']);
+    expect(looking.vote(third('100000000'))).toEqual([]);
     expect([looking.peer.kind, looking.ensemble.quorum.ids]).toEqual(['following', [1, 2, 3]]);
   });
 });
@@ -473,7 +473,7 @@ describe('a server whose log has a newer membership', () => {
     peer.history.loadedConfigs = new LoggedConfigs(
       theirs('100000000').replace('server.2=', 'server.4=').replace('server.3=', 'server.5='),
     );
-    expect(again()).toEqual(['warn pending reconfiguration in th']);
+    expect(again()).toEqual(['info pending reconfiguration in th']);
     expect([[...ensemble.ids], ensemble.version, ensemble.latest]).toEqual([
       [1, 2, 3, 4, 5],
       ZXID_NONE,
@@ -504,7 +504,7 @@ describe('a server whose log has a newer membership', () => {
 
     // This server belongs to none of them any more: all the more it must not go by the old ones alone.
     peer.history.loadedConfigs = new LoggedConfigs(theirs('100000005').replace('server.1=', 'server.4='));
-    expect(again()).toEqual(['warn pending reconfiguration in th']);
+    expect(again()).toEqual(['info pending reconfiguration in th']);
     expect([isQuorum(1, 2), isQuorum(1, 2, 3)]).toEqual([false, true]);
   });
 });

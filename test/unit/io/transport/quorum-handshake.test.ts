@@ -31,8 +31,8 @@ interface Pair {
 async function pair(one: QuorumSecurity, two: QuorumSecurity, connectTimeout = 10_000): Promise<Pair> {
   const servers = await addresses([1, 2]);
   const log: string[] = [];
-  const logger = (_: string, text: string, fields?: object): void =>
-    void log.push(`${text}: ${JSON.stringify(fields)}`);
+  const logger = (level: string, text: string, fields?: object): void =>
+    void log.push(`${text}: ${JSON.stringify(fields)} (${level})`);
   const opened: Station[] = [];
   for (const [i, security] of [one, two].entries()) {
     opened.push(await start(tcpTransport(security), servers[i], servers, { logger, connectTimeout }));
@@ -135,10 +135,10 @@ test.each<[what: string, dialler: Partial<QuorumSaslOptions>, reason: RegExp]>([
   ]);
   two.sendElection(1, vote(2));
   await eventually('a line at the dialler', () =>
-    log.some((line) => /^Cannot open channel to 1 .*rejected the authentication/.test(line)),
+    log.some((line) => /^Cannot open channel to 1 .*rejected the authentication.*\(warn\)$/.test(line)),
   );
   await eventually('a line at the other', () =>
-    log.some((line) => /^election connection refused/.test(line) && reason.test(line)),
+    log.some((line) => /^election connection refused.*\(warn\)$/.test(line) && reason.test(line)),
   );
   expect(log.join()).not.toContain('between');
   expect(one.from(2)).toEqual([]);

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, expect, test, vi } from 'vitest';
-import { type QuorumSecurity, type QuorumTlsOptions, tcpTransport } from '../../../../src/index.ts';
+import { type Logger, type QuorumSecurity, type QuorumTlsOptions, tcpTransport } from '../../../../src/index.ts';
 import type { LinkLog, Station } from '../../../../src/testing/conformance/transport/kit.ts';
 import { ack, vote } from '../../../../src/testing/conformance/transport/samples.ts';
 import { eventually } from '../../../support/waiting.ts';
@@ -25,20 +25,23 @@ afterEach(async () => {
   }
 });
 
-/** Two servers; the log has what the one that is dialled says. */
+/** Two servers; the log has the warnings of the one that is dialled. */
 async function pair(
   dialler: QuorumSecurity,
   dialled: QuorumSecurity,
-): Promise<{ from: Station; to: Station; log: string[] }> {
+): Promise<{ from: Station; to: Station; log: string[]; diallerLog: string[] }> {
   const servers = await addresses([2, 1]);
-  const log: string[] = [];
-  const to = await start(tcpTransport(dialled), servers[1], servers, {
-    logger: (_, text, fields) => void log.push(`${text}: ${fields?.reason}`),
-  });
+  const [log, diallerLog]: string[][] = [[], []];
+  const warningsTo =
+    (lines: string[]): Logger =>
+    (level, text, fields) => {
+      if (level === 'warn') lines.push(`${text}: ${fields?.reason}`);
+    };
+  const to = await start(tcpTransport(dialled), servers[1], servers, { logger: warningsTo(log) });
   stations.push(to);
-  const from = await start(tcpTransport(dialler), servers[0], servers);
+  const from = await start(tcpTransport(dialler), servers[0], servers, { logger: warningsTo(diallerLog) });
   stations.push(from);
-  return { from, to, log };
+  return { from, to, log, diallerLog };
 }
 
 /** Dials the quorum port. `from` says first what it is, as every learner does. */
@@ -139,13 +142,23 @@ test.each([...bad, ['for servers only', identity({ use: 'serverAuth' }), /certif
 test.each(bad)(
   'a server that is dialled and has a certificate %s is disconnected, with the reason',
   async (_, quorumTls, reason) => {
-    const { from, to } = await pair(secure, { quorumTls });
+    const { from, to, diallerLog } = await pair(secure, { quorumTls });
     const link = from.dial(1);
     await eventually('the end', () => link.ends.length > 0);
     expect(link.ends[0]).toMatch(reason);
     expect(to.accepted).toEqual([]);
+    from.sendElection(1, vote(2));
+    await eventually('a warning', () => diallerLog.some((line) => /channel to 1 /.test(line) && reason.test(line)));
   },
 );
+
+test('a server that disconnects during its handshake causes no warning', async () => {
+  const servers = await pair(secure, secure);
+  const socket = connect(servers.to.self.electionPort, '127.0.0.1');
+  sockets.push(socket);
+  await once(socket.end(Buffer.from('160301', 'hex')).resume(), 'close');
+  expect(servers.log).toEqual([]);
+});
 
 test.each<[string, QuorumSecurity]>([
   ['TLS', secure],

@@ -456,7 +456,7 @@ describe('name resolution', () => {
       await eventually('a packet', () => one.accepted[0]?.got.length === 1);
       expect(hung).toBe(1);
       expect(lines[0]).toMatch(
-        /^warn Cannot resolve one.invalid; using its last known address 127.0.0.2: DNS lookup timed out/,
+        /^info Cannot resolve one.invalid; using its last known address 127.0.0.2: DNS lookup timed out/,
       );
       // The transport closes while this one waits for its address.
       two.dial(1);
@@ -533,24 +533,24 @@ describe('a port that cannot be opened yet', () => {
 });
 
 describe('the log', () => {
-  it('reports an unreachable server immediately, then once a minute, and when it recovers', async () => {
+  it('notes an unreachable server immediately, warns once a minute from then on, and notes its recovery', async () => {
     const servers = await addresses([1, 2]);
     const { lines, logger } = logOf();
     let ahead = 0;
     const two = await run(servers[1], servers, {}, { logger, clock: { ...clock, now: () => clock.now() + ahead } });
     const channel = `channel to 1 at election address 127.0.0.1:${servers[0].electionPort}`;
-    const missing = expect.stringMatching(`^warn Cannot open ${channel}: .*ECONNREFUSED`);
+    const missing = (level: string) => expect.stringMatching(`^${level} Cannot open ${channel}: .*ECONNREFUSED`);
     two.open.sendElection(1, vote(2));
     await eventually('five changes of the link', () => two.ups.length === 5);
-    expect(lines).toEqual([missing]);
+    expect(lines).toEqual([missing('info')]);
     ahead = 60_000;
     await eventually('two log lines', () => lines.length === 2);
     const one = await start(tcpTransport(), servers[0], servers);
     await eventually('the election link is up', () => two.open.electionLinkUp(1));
-    expect(lines).toEqual([missing, missing, `info Opened ${channel}`]);
+    expect(lines).toEqual([missing('info'), missing('warn'), `info Opened ${channel}`]);
     await one.close();
     await eventually('five log lines', () => lines.length === 5);
-    expect(lines.slice(3)).toEqual([expect.stringMatching('^warn Connection broken for id 1: .'), missing]);
+    expect(lines.slice(3)).toEqual([expect.stringMatching('^info Connection broken for id 1: .'), missing('info')]);
   });
 
   it('reports a reachable server that does not connect back', async () => {
@@ -578,7 +578,7 @@ describe('the log', () => {
     }
     one.dial(2).link.close('not wanted any more');
     const leader = `leader 2 at quorum address 127.0.0.1:${servers[1].quorumPort}`;
-    expect(lines).toEqual([expect.stringMatching(`^warn Cannot connect to ${leader}: .*ECONNREFUSED`)]);
+    expect(lines).toEqual([expect.stringMatching(`^info Cannot connect to ${leader}: .*ECONNREFUSED`)]);
     await rawServer(servers[1].quorumPort);
     one.dial(2);
     await eventually('two log lines', () => lines.length === 2);
