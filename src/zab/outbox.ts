@@ -34,7 +34,7 @@ export interface ReadLog {
   readonly after: Long;
   readonly upTo: Long;
   /** How the last transfer to this learner was attempted, if it did not complete. */
-  readonly failed: 'log' | 'snapshot' | undefined;
+  readonly failed: 'log' | 'log twice' | 'snapshot' | undefined;
 }
 
 export type PersistOp =

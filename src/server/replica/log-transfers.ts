@@ -30,8 +30,8 @@ export class LogTransfers {
   }
 
   /**
-   * Scans the range, and gives the protocol its entries, or null if the learner is to get a snapshot. Whatever has
-   * ended the last attempt would probably end it again, so the other way is tried then.
+   * Scans the range, and gives the protocol its entries, or null if the learner is to get a snapshot. One failure
+   * can be a reset connection. Whatever has ended two transfers of the log would probably end a third.
    */
   start(link: QuorumLink, { after, upTo, failed }: ReadLog): void {
     const { storage, account, maxLearnerBacklog } = this.#options;
@@ -39,7 +39,7 @@ export class LogTransfers {
     if (!links.has(link)) return;
     // The learner is taken to have as much memory as this server, and needs half of it for the entries that follow.
     const most = { memory: account.limit('learners') / 2, bytes: this.#space.maxLogBytes(link) };
-    if (failed === 'log') return this.#giveUpLater(link, 'the last transfer of the log has failed');
+    if (failed === 'log twice') return this.#giveUpLater(link, 'two transfers of the log have failed');
     const bearable = Math.min(account.limit('learners') + footprintOf(published.tree), maxLearnerBacklog);
     if (failed !== 'snapshot') this.#scans.set(link, HELD_DURING_SCAN * bearable);
     const entries = new LogStream(storage, after, () => peer.streamProgress(link));

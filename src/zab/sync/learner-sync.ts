@@ -6,6 +6,7 @@ import type { ZabContext } from '../context.ts';
 import { fingerprintOf, type LogEntry, type LogRange } from '../entry.ts';
 import type { LeaderExtension } from '../extension.ts';
 import { Packet, type QuorumMessage } from '../messages.ts';
+import type { ReadLog } from '../outbox.ts';
 import type { LearnerHandle } from '../roles/learner-handle.ts';
 import type { SyncPlan } from './sync-plan.ts';
 
@@ -55,7 +56,7 @@ export class LearnerSync {
   readonly #leader: LeaderState;
   readonly #host: LearnerSyncHost;
   /** By server id, how the last transfer was attempted, until one has reached UPTODATE. */
-  readonly #unfinished = new Map<number | null, 'log' | 'snapshot'>();
+  readonly #unfinished = new Map<number | null, ReadLog['failed']>();
 
   constructor(ctx: ZabContext, leader: LeaderState, host: LearnerSyncHost) {
     this.#ctx = ctx;
@@ -80,7 +81,7 @@ export class LearnerSync {
       handle.logSync = { upTo, memoryFrom: plan.memoryFrom, memory: history.entriesAfter(plan.memoryFrom, upTo) };
       const after = parseZxidHex(handle.extension?.previous ?? '') ?? handle.lastZxid;
       const failed = this.#unfinished.get(handle.serverId);
-      this.#unfinished.set(handle.serverId, 'log');
+      this.#unfinished.set(handle.serverId, failed === 'log' ? 'log twice' : 'log');
       out.act({ kind: 'readLog', link: handle.link, after, upTo: plan.memoryFrom, failed });
       handle.hold();
       this.#forwardOutstanding(handle);

@@ -59,12 +59,16 @@ test.each([
   expect(await (await behind(keys, missed)).rejoin()).toEqual([way]);
 });
 
-test('a way that has just failed is not repeated', async () => {
-  expect(await (await behind(1, 8)).rejoin(2)).toEqual(['log', 'snapshot', 'log']);
+test('one reset connection does not cause a snapshot', async () => {
+  expect(await (await behind(1, 8)).rejoin(1)).toEqual(['log', 'log']);
 });
 
-test('a snapshot follows a failed log without any wait', async () => {
-  expect(await (await behind(1, 8)).rejoin(1)).toEqual(['log', 'snapshot']);
+test('the log gets two attempts, and a snapshot one', async () => {
+  expect(await (await behind(1, 8)).rejoin(5)).toEqual(['log', 'log', 'snapshot', 'log', 'log', 'snapshot']);
+});
+
+test('a snapshot follows two failed logs without any wait', async () => {
+  expect(await (await behind(1, 8)).rejoin(2)).toEqual(['log', 'log', 'snapshot']);
 });
 
 test('a transfer that has succeeded does not change the next choice', async () => {

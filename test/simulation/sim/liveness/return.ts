@@ -13,8 +13,8 @@ const WRITERS = 4;
  * server does not read the share of its cache again, so that is set too.
  */
 const SMALL_CONTAINER = { accountBytes: 640_000, commitLogBytes: 20_000 };
-/** The member can fail once with the log and once with a snapshot. */
-const ATTEMPTS = 3;
+/** The member can fail twice with the log and once with a snapshot. */
+const ATTEMPTS = 4;
 /** The time that it has for all of them, in ms. */
 const BOUND = 10_000;
 /** The pause between writes until the member has found the leader, in ms. It only keeps the run short. */
