@@ -35,7 +35,8 @@ export interface QuorumLink {
   /**
    * The bytes of all messages so far: counted from `send` on, and as they arrive, even if a message is incomplete. Once
    * everything has arrived, `bytesReceived` equals the peer's `bytesSent`. With both counts and `leaderTimeout`, a link
-   * that delivers nothing is replaced after that timeout, and otherwise after `syncLimit` ticks.
+   * that delivers nothing is replaced after that timeout, and otherwise after `syncLimit` ticks. Until the link is
+   * established, `bytesReceived` can show the progress of a handshake instead, and then begins again at 0.
    */
   readonly bytesSent?: number;
   readonly bytesReceived?: number;

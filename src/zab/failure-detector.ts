@@ -183,9 +183,10 @@ export class FailureDetector {
     const others = suspects
       ? quorum.ids.filter((voter) => voter !== id && voter !== leaderId && this.#answersHeartbeats(voter))
       : [];
+    const link = learner.isConnected ? learner.link : null;
     for (const to of [leaderId, ...others]) {
       this.#ctx.reachability.probed(to);
-      this.#send(to, { heartbeat: 'request', suspects, ...(to === leaderId && trafficOf(learner.link ?? undefined)) });
+      this.#send(to, { heartbeat: 'request', suspects, ...(to === leaderId && trafficOf(link ?? undefined)) });
     }
     this.#leaveWithQuorum(learner);
   }

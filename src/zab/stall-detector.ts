@@ -5,11 +5,11 @@ import type { LinkToken } from './outbox.ts';
 class Direction {
   /** In how many consecutive checks bytes were in flight and none had arrived. */
   stalls = 0;
-  #received = -1;
+  #progress = -1;
 
-  check(sent: number, received: number): void {
-    this.stalls = sent > received && received === this.#received ? this.stalls + 1 : 0;
-    this.#received = received;
+  check(sent: number, received: number, progress = received): void {
+    this.stalls = sent > received && progress === this.#progress ? this.stalls + 1 : 0;
+    this.#progress = progress;
   }
 }
 
@@ -26,7 +26,8 @@ export class StallDetector {
     if (bytesSent === undefined || bytesReceived === undefined || sent === undefined || received === undefined)
       return 0;
     this.#toLearner.check(sent, bytesReceived);
-    this.#toLeader.check(bytesSent, received);
+    // The first message waits for the transport's handshake, whose progress only the learner counts.
+    this.#toLeader.check(bytesSent, received, received || bytesReceived);
     return Math.max(this.#toLearner.stalls, this.#toLeader.stalls);
   }
 }

@@ -162,6 +162,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     if (this.#closed) return;
     if (this.#logins === null || this.#logins.login === null) return this.#ready();
     const { login, random, rejection } = this.#logins;
+    this.bytesReceived++;
     this.#stopConnectTimer();
     this.#connectTimer = this.#clock.setTimer(this.#connectBy - this.#clock.now(), this.#connectTimedOut);
     this.#sasl = QuorumHandshake.dial(this.#socket, login, random, this.#authenticated, rejection);
@@ -172,6 +173,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   readonly #authenticated = (error: string | null, rest: Uint8Array): void => {
     this.#sasl = null;
+    this.bytesReceived = 0;
     if (error !== null) return this.fail(`authentication failed: ${error}`);
     if (!this.#connected) this.#ready();
     if (rest.length > 0) this.data(rest);
@@ -236,8 +238,8 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   data(chunk: Uint8Array): void {
     if (this.#closed) return;
-    if (this.#sasl !== null) return this.#sasl.data(chunk);
     this.bytesReceived += chunk.length;
+    if (this.#sasl !== null) return this.#sasl.data(chunk);
     if (this.#pieces !== null && chunk.length >= this.#pieceBytes) return this.#readInPieces(chunk, this.#pieces);
     if (chunk.length >= THRESHOLDS.linkFullChunk) this.#count(chunk.length);
     this.#read(chunk);

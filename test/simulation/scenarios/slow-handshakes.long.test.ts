@@ -18,3 +18,24 @@ test.each([1, 2, 3, 4, 5, 6])(
     expect(servers.flatMap(({ lines }) => lines.filter((line) => line.startsWith('Connection broken')))).toEqual([]);
   },
 );
+
+const THREADS = { 'on its own thread': [0.05, 1], "on the application's thread": undefined } as const;
+
+test.each(
+  Object.keys(THREADS).flatMap((thread) => (['crash', 'isolate'] as const).map((fault) => [thread, fault] as const)),
+)(
+  'with a latency of 150 ms and a replica %s, writes resume within 5 s of the fault %s at the leader',
+  async (thread, fault) => {
+    const threadLatency = THREADS[thread as keyof typeof THREADS];
+    using sim = createSimulation({ seed: 1, fleet: true, latency: [150, 150], threadLatency });
+    await sim.start();
+    await sim.advance(10_000);
+    const leader = sim.leader!;
+    const sessions = await Promise.all(sim.servers.filter((id) => id !== leader).map((id) => sim.openSession(id)));
+    const began = sim.now;
+    sim[fault](leader);
+    await sim.run(Promise.any(sessions.map((session, i) => session.create(`/${i}`))));
+    expect(sim.now - began).toBeLessThan(5000);
+    expect(sim.story(Number.POSITIVE_INFINITY)).not.toContain('has delivered nothing');
+  },
+);
