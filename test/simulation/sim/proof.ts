@@ -141,6 +141,8 @@ export function startWorkload(sim: Simulator, duration: number, variation: Varia
     now: () => sim.now,
     report: (violation) => sim.kernel.fail(violation),
     tickTime: sim.tickTime,
+    // A write waits for two batches of the log, which can each take three syncs, and for six messages.
+    bounds: { write: 6 * sim.disk(sim.servers[0]).latency.durable[1] + 6 * sim.network.latency.max },
   });
   sim.addProbe(workload.probe);
   sim.addProbe(new CleanLinks(sim));

@@ -20,6 +20,8 @@ export interface Bounds {
    * cannot expire the session, whatever its timeout is.
    */
   readonly alive: number;
+  /** The disks and the network alone can delay a write or a sync by this much. */
+  readonly write: number;
 }
 
 /**
@@ -145,7 +147,12 @@ export class SessionChecks {
     // write and reconnects.
     const askedAt = this.#committed.askedFor(key, handle.wire?.server ?? 0);
     const isTaken = askedAt > handle.soughtAt && askedAt < this.#calmSince + this.#bounds.answer;
-    if (state === 'suspended' && calmFor > this.#bounds.answer && isAlone && !isTaken) {
+    // A ping waits behind the session's calls, and the client allows it a third of the timeout.
+    const patience = handle.session.timeout / 3;
+    const isAhead = (call: Call): boolean =>
+      call.session === key && call.outcome === 'open' && this.#now() - call.invokedAt >= patience;
+    const isHasty = patience < this.#bounds.write && state === 'suspended' && calls.some(isAhead);
+    if (state === 'suspended' && calmFor > this.#bounds.answer && isAlone && !isTaken && !isHasty) {
       this.#violation('NoHang', `${name} has lost its connection after ${Math.round(calmFor)} ms without faults`);
     }
     const session = this.#committed.reference.sessions.get(key);

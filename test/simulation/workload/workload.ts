@@ -30,8 +30,8 @@ export interface WorkloadOptions {
   readonly tickTime: number;
   /** @default drawn from `chance` */
   readonly plan?: WorkloadPlan | undefined;
-  /** @default 20 ticks for a reply, 10 for an expiry, 5 for a heartbeat */
-  readonly bounds?: Bounds | undefined;
+  /** @default 20 ticks for a reply, 10 for an expiry, 5 for a heartbeat, and writes without delay */
+  readonly bounds?: Partial<Bounds> | undefined;
   /** Bound on the search for an order of the operations, for each znode. @default 200000 */
   readonly maxSteps?: number | undefined;
 }
@@ -114,7 +114,7 @@ export class Workload {
     const violation = (rule: string, what: string): void => report(new Violation(rule, what));
     this.#committed = new CommittedHistory(now, violation);
     this.#answers = new AnswerChecks(this.#committed, violation);
-    const bounds = options.bounds ?? { answer: 20 * tickTime, expiry: 10 * tickTime, alive: 5 * tickTime };
+    const bounds = { answer: 20 * tickTime, expiry: 10 * tickTime, alive: 5 * tickTime, write: 0, ...options.bounds };
     this.#sessions = new SessionChecks(this.#committed, violation, now, bounds);
     this.#committed.onEntry = (entry) => this.#sessions.committed(entry);
     this.#committed.onLife = (life, what) => this.#lifeChanged(life, what);
