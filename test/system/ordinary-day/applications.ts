@@ -125,10 +125,31 @@ async function indexing({ node, server, tally, every }: Instance): Promise<unkno
 /** The indexes' databases, which outlive the processes of one day. */
 const POSITIONS = new WeakMap<Tally, Map<number, string>>();
 
+/** Reports take 10 s, so every shutdown meets some. One that is interrupted is a wrong result. */
+function reports({ library, node, server, sleep, tally, every }: Instance): Promise<unknown> {
+  const queue = new library.Queue(node.session, '/reports', { codec: library.text });
+  queue.on('failed', (error) => tally.failed(error));
+  const render = async ({ value, signal }: Delivery<string>) => {
+    const interrupted = () => tally.wrongResults++;
+    tally.ran(value);
+    signal.addEventListener('abort', interrupted);
+    await sleep(10_000);
+    signal.removeEventListener('abort', interrupted);
+    tally.end(value, server);
+  };
+  const order = () => {
+    const name = unique();
+    tally.begin(name);
+    return queue.put(name).catch((error) => tally.failed(error));
+  };
+  return Promise.all([queue.work(render, { concurrency: 8 }), every(2000, order)]);
+}
+
 export const APPLICATIONS: Readonly<Record<string, Application>> = {
   pipeline,
   deduplication,
   accounts,
   cache,
   indexing,
+  reports,
 };

@@ -14,9 +14,7 @@ export type Library = typeof recipes & typeof testing;
 export interface Counts {
   /** Calls and jobs that were rejected, apart from those that the application's own timeouts and shutdowns explain. */
   readonly refusals: number;
-  /** The warnings about connections to an instance that is being deployed. */
-  readonly 'peer warnings': number;
-  readonly 'other warnings': number;
+  readonly warnings: number;
   readonly elections: number;
   readonly 'wrong results': number;
   readonly 'most runs of a job': number;
@@ -80,14 +78,12 @@ export interface Instance extends testing.Program {
 
 export type Application = (instance: Instance) => Promise<unknown>;
 
-const ABOUT_A_PEER = /^warn: (?:Cannot open channel to|Connection broken for|stopped following: lost the connection)/;
-
 const DAY = 180_000;
 const DEPLOYMENT_AT = 70_000;
 /** The time in which the applications finish their work after the day, in ms. */
 const EVENING = 20_000;
 
-/** Returns the counts, and the text of the other warnings. */
+/** Returns the counts, and the text of the warnings. */
 export async function runDay(
   library: Library,
   application: Application,
@@ -98,7 +94,6 @@ export async function runDay(
     await sim.start();
     await sim.advance(5000);
     const [tally, began, firstEpoch] = [new Tally(sim), sim.now, sim.node(sim.leader!).epoch];
-    const ofFounding = warningsIn(sim).length;
     const leaving = new Set<number>();
     sim.spawn((program) => {
       const every: Instance['every'] = async (period, work) => {
@@ -123,13 +118,11 @@ export async function runDay(
     await pauseUntil(sim, began + DAY);
     await sim.advance(EVENING);
     for (const operation of tally.waiting.keys()) tally.end(operation);
-    const lines = warningsIn(sim).slice(ofFounding);
-    const warnings = lines.filter((line) => !ABOUT_A_PEER.test(line));
+    const warnings = sim.story(Number.POSITIVE_INFINITY).match(/\b(?:warn|error): .*/g) ?? [];
     const finished = sim.servers.map((id) => tally.finished.get(id) ?? 0);
     const counts = {
       refusals: tally.refusals,
-      'peer warnings': lines.length - warnings.length,
-      'other warnings': warnings.length,
+      warnings: warnings.length,
       elections: sim.node(sim.leader!).epoch - firstEpoch,
       'wrong results': tally.wrongResults,
       'most runs of a job': Math.max(0, ...tally.runs.values()),
@@ -141,9 +134,6 @@ export async function runDay(
     sim.close();
   }
 }
-
-const warningsIn = (sim: testing.Simulation): string[] =>
-  sim.story(Number.POSITIVE_INFINITY).match(/\b(?:warn|error): .*/g) ?? [];
 
 /** Pauses a random instance every few seconds, as a collection or a busy neighbour does. */
 async function pauseUntil(sim: testing.Simulation, end: number): Promise<void> {

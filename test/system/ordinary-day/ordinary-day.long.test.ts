@@ -8,8 +8,7 @@ import { type Counts, runDay } from './day.ts';
 /** The worst counts that a day may have. Times are simulated, and a pause alone takes up to 500 ms. */
 const QUIET: Counts = {
   refusals: 0,
-  'peer warnings': 25,
-  'other warnings': 0,
+  warnings: 0,
   // The deployment replaces the leader, and perhaps its successors.
   elections: 3,
   'wrong results': 0,
@@ -23,6 +22,7 @@ const BOUNDS: Readonly<Record<string, Partial<Counts>>> = {
   pipeline: { refusals: 70, 'most runs of a job': 3, 'longest wait, ms': 6000 },
   // A job that times out is repeated after a second, and can then wait behind another that times out.
   accounts: { 'most runs of a job': 4, 'longest wait, ms': 8000 },
+  reports: { 'longest wait, ms': 11_000 },
 };
 
 const SEEDS = Array.from({ length: seedCount(1, 5) }, (_, i) => i + 1);
