@@ -102,8 +102,6 @@ export class Peer implements ZabContext {
   readonly #upLinks = new Set<number>();
   /** Servers whose election link has failed while this one was empty. */
   readonly #failedLinks = new Set<number>();
-  /** The last configuration with a different membership that was logged as a warning. */
-  #foreignConfig: string | undefined;
   /**
    * Servers that were looking for a leader before this server was serving. They are notified as soon as it serves,
    * instead of at their next resend.
@@ -703,12 +701,9 @@ export class Peer implements ZabContext {
 
   #warnAboutConfig(from: number, text: string): void {
     // A vote can overtake the commit of its configuration, which this server then gets from its leader.
-    if (this.#foreignConfig === text || (this.kind !== 'looking' && this.config.ensemble.learnsFromVotes)) return;
-    this.#foreignConfig = text;
-    this.out.log(
-      'warn',
-      `ignoring the votes of server ${from}: it has a newer configuration with a different membership: ${describeConfig(text)}`,
-    );
+    if (this.kind !== 'looking' && this.config.ensemble.learnsFromVotes) return;
+    const reason = `it has a newer configuration with a different membership: ${describeConfig(text)}`;
+    this.screen.warn(`ignoring the votes of server ${from}: ${reason}`);
   }
 
   // ---- responses to looking servers ----

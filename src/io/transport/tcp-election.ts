@@ -41,8 +41,6 @@ const MAX_NON_MEMBERS = 32;
 /** If SASL is optional, a server that is silent for this many ms is treated as not authenticating. */
 const SASL_TIMEOUT = 1000;
 const NOTHING = new Uint8Array(0);
-/** How long a server with a larger id can fail to connect back before a warning is logged, in ms. */
-const CONNECT_BACK_TIMEOUT = 5000;
 
 export interface ElectionManagerOptions {
   readonly self: ServerAddress;
@@ -101,10 +99,8 @@ interface ElectionPeer {
   wanted: boolean;
   retryAfter: number;
   retryTimer: TimerHandle | null;
-  /**
-   * Since when the server can be reached but does not connect back; null if that is not the case.
-   */
-  reachedSince: number | null;
+  /** Whether the server has got a knock, but has not connected back. */
+  isReached: boolean;
 }
 
 /**
@@ -160,9 +156,10 @@ export class ElectionManager {
   #header: Uint8Array;
   #acceptsOthers: boolean;
   /** Limits repeated log lines about other servers, and about refused connections. */
-  readonly #peerLogThrottle = new LogThrottle();
+  readonly #throttle = new LogThrottle();
   readonly #refusalLogThrottle = new LogThrottle();
   readonly #outages = new OutageLog<number>();
+  /** The number of refused incoming connections. */
   #rejected = 0;
   #closed = false;
 
@@ -189,7 +186,7 @@ export class ElectionManager {
       wanted: false,
       retryAfter: RETRY_FIRST,
       retryTimer: null,
-      reachedSince: null,
+      isReached: false,
     };
     this.#peers.set(address.id, peer);
     return peer;
@@ -216,11 +213,6 @@ export class ElectionManager {
     for (const connection of [peer.attempt, peer.link]) connection?.socket.destroy();
     peer.attempt = null;
     peer.link = null;
-  }
-
-  /** Number of refused incoming connections: with bad input, or without a header in time. */
-  get rejected(): number {
-    return this.#rejected;
   }
 
   send(id: number, message: ElectionMessage): void {
@@ -322,7 +314,7 @@ export class ElectionManager {
     peer.attempt = connection;
     // A server that does not know this one connects back to the source of the knock. On a host with several addresses,
     // that might not be where this server listens.
-    const source = peer.reachedSince === null ? undefined : this.#options.ownAddress();
+    const source = peer.isReached ? this.#options.ownAddress() : undefined;
     this.#attachSocket(connection, sockets.connect(host, electionPort, connection, name, source));
   }
 
@@ -355,10 +347,8 @@ export class ElectionManager {
     peer.attempt = null;
     if (peer.link !== null) return;
     if (!peer.isMember) return this.#forget(peer);
-    const now = this.#options.clock.now();
-    peer.reachedSince ??= now;
-    if (now - peer.reachedSince >= CONNECT_BACK_TIMEOUT)
-      this.#logUnreachable(peer, 'it is reachable but does not connect back to this server', true);
+    if (peer.isReached) this.#logUnreachable(peer, 'it is reachable but does not connect back to this server');
+    peer.isReached = true;
     peer.retryAfter = Math.max(peer.retryAfter, KNOCK_TIMEOUT);
     this.#retryLater(peer);
   }
@@ -369,7 +359,7 @@ export class ElectionManager {
     peer.attempt = null;
     if (peer.link !== null) return;
     if (!peer.isMember) return this.#forget(peer);
-    peer.reachedSince = null;
+    peer.isReached = false;
     this.#logUnreachable(peer, reason, connection.isRefused);
     // The attempt itself has been the backoff.
     if (duration >= RETRY_LAST) peer.retryAfter = RETRY_FIRST;
@@ -378,11 +368,11 @@ export class ElectionManager {
   }
 
   /** Logs that there is no connection to `peer`, in ZooKeeper's wording, because operators search for it. */
-  #logUnreachable({ address }: ElectionPeer, reason: string, isFault: boolean): void {
+  #logUnreachable({ address }: ElectionPeer, reason: string, isRefused = false): void {
     const { clock, logger } = this.#options;
     const level = this.#outages.levelOf(address.id, clock.now());
-    const isDue = isFault && this.#peerLogThrottle.admits(`none ${address.id}`, clock.now());
-    logger(isDue ? 'warn' : isFault ? 'debug' : level, `Cannot open channel to ${nameOf(address)}`, { reason });
+    const isDue = isRefused && this.#throttle.admits(`none ${address.id}`, clock.now());
+    logger(isDue ? 'warn' : isRefused ? 'debug' : level, `Cannot open channel to ${nameOf(address)}`, { reason });
   }
 
   #retryLater(peer: ElectionPeer): void {
@@ -562,7 +552,7 @@ export class ElectionManager {
     old?.socket.destroy();
     // A knock that connects later would end this link.
     if (peer.attempt?.hasOpened === false) peer.attempt.socket.destroy();
-    peer.reachedSince = null;
+    peer.isReached = false;
     if (this.#outages.end(peer.address.id)) this.#options.logger('info', `Opened channel to ${nameOf(peer.address)}`);
     const decoder = new ElectionDecoder({ header: false, algorithm: this.#options.algorithm });
     const messages: ElectionMessage[] = [];
@@ -608,7 +598,7 @@ export class ElectionManager {
   #lost(peer: ElectionPeer, connection: ElectionConnection, reason: string, level: LogLevel = 'info'): void {
     connection.socket.destroy();
     if (this.#closed || peer.link !== connection) return;
-    const isDue = this.#peerLogThrottle.admits(`${level} ${peer.address.id}`, this.#options.clock.now());
+    const isDue = this.#throttle.admits(`${level} ${peer.address.id}`, this.#options.clock.now());
     this.#options.logger(isDue ? level : 'debug', `Connection broken for id ${peer.address.id}`, { reason });
     this.#drop(peer, reason);
     if (peer.isMember) this.#retryLater(peer);

@@ -30,11 +30,6 @@ export interface TcpQuorumLinkOptions {
   readonly openTimeout: number;
   /** The number of quorum links of this server, including this one. */
   readonly linkCount: () => number;
-  /**
-   * Called with the reason when the attempt to connect has failed, and with null when it has
-   * succeeded. Not called after `close`.
-   */
-  readonly dialled: (reason: string | null) => void;
   /** Called once when the link has ended for any reason, before the handler is called. */
   readonly released: (link: TcpQuorumLink, reason: string) => void;
   /** Called once when the socket is fully closed. */
@@ -58,7 +53,6 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   /** The SASL exchange in progress, or null. */
   #sasl: QuorumHandshake | null = null;
   readonly #linkCount: () => number;
-  readonly #dialled: TcpQuorumLinkOptions['dialled'];
   readonly #released: TcpQuorumLinkOptions['released'];
   readonly #socketClosed: TcpQuorumLinkOptions['socketClosed'];
   readonly #decoder: QuorumDecoder;
@@ -88,7 +82,6 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     this.#clock = options.clock;
     this.#logins = options.logins;
     this.#linkCount = options.linkCount;
-    this.#dialled = options.dialled;
     this.#released = options.released;
     this.#socketClosed = options.socketClosed;
     this.remote = options.remote;
@@ -152,7 +145,6 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     this.#filledBytes = 0;
     this.#socket.destroy();
     const handler = this.#handler;
-    if (!this.#connected && handler !== null) this.#dialled(reason);
     this.#released(this, reason);
     this.#handler = null;
     handler?.closed(reason);
@@ -181,7 +173,6 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   #ready(): void {
     this.#stopConnectTimer();
-    this.#dialled(null);
     this.#connected = true;
     this.#flush();
   }

@@ -1,4 +1,3 @@
-import { LogThrottle } from '../../base/util/log-throttle.ts';
 import type { ByteSocket, Listener, SocketHandler, Sockets } from '../../seams/sockets.ts';
 import type {
   OpenTransport,
@@ -127,8 +126,6 @@ class TcpTransport implements OpenTransport {
   #moving = new AbortController();
   /** Whether both ports are open. */
   #isOpen = false;
-  /** Limits repeated log lines about unreachable leaders, by their ids. */
-  readonly #unreachable = new LogThrottle();
   #closed = false;
   #onClosed: (() => void)[] = [];
 
@@ -261,22 +258,10 @@ class TcpTransport implements OpenTransport {
     if (this.#closed || address === undefined)
       return this.#deadLink(peer, handler, this.#closed ? null : `server ${peer} is not in the ensemble`);
     const logins = authTo(this.#tcp.logins ?? null, peer);
-    const link = this.#newLink('learner', `${address.host}:${address.quorumPort}`, logins, (reason) =>
-      this.#dialled(address, reason),
-    );
+    const link = this.#newLink('learner', `${address.host}:${address.quorumPort}`, logins);
     this.#attachSocket(link, this.#sockets.connect(address.host, address.quorumPort, link));
     link.attach(handler);
     return link;
-  }
-
-  /** Logs the result of an attempt to connect to a leader. `reason` is null if it has succeeded. */
-  #dialled({ id, host, quorumPort }: ServerAddress, reason: string | null): void {
-    const { clock, logger } = this.#options;
-    const where = `leader ${id} at quorum address ${host}:${quorumPort}`;
-    if (reason !== null) {
-      const level = this.#unreachable.admits(`${id}`, clock.now()) ? 'info' : 'debug';
-      logger(level, `Cannot connect to ${where}`, { reason });
-    } else if (this.#unreachable.forget(`${id}`)) logger('info', `Connected to ${where}`);
   }
 
   #attachSocket(link: TcpQuorumLink, socket: ByteSocket): void {
@@ -284,12 +269,7 @@ class TcpTransport implements OpenTransport {
     link.attachSocket(socket);
   }
 
-  #newLink(
-    side: 'leader' | 'learner',
-    remote: string,
-    logins: QuorumAuth | null,
-    dialled: (reason: string | null) => void = () => {},
-  ): TcpQuorumLink {
+  #newLink(side: 'leader' | 'learner', remote: string, logins: QuorumAuth | null): TcpQuorumLink {
     const { clock, logger, connectTimeout, openTimeout = connectTimeout } = this.#options;
     const maxPacket =
       side === 'learner' ? Math.max(this.#options.maxPacket, MAX_TRANSACTION_BYTES) : this.#options.maxPacket;
@@ -306,7 +286,6 @@ class TcpTransport implements OpenTransport {
       connectTimeout,
       openTimeout,
       linkCount: () => this.#links.size,
-      dialled,
       released,
       socketClosed: this.#socketClosed,
     });

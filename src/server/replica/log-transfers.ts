@@ -35,11 +35,12 @@ export class LogTransfers {
    */
   start(link: QuorumLink, { after, upTo, failed }: ReadLog): void {
     const { storage, account, maxLearnerBacklog } = this.#options;
-    const { peer, links, published } = this.#host;
+    const { peer, links, published, clock } = this.#host;
     if (!links.has(link)) return;
     // The learner is taken to have as much memory as this server, and needs half of it for the entries that follow.
     const most = { memory: account.limit('learners') / 2, bytes: this.#space.maxLogBytes(link) };
-    if (failed === 'log twice') return this.#giveUpLater(link, 'two transfers of the log have failed');
+    // Inside an action, the stream of the snapshot would start before its SNAP was sent.
+    if (failed === 'log twice') return clock.defer(() => this.#host.step(() => this.#giveUp(link, 'it failed twice')));
     const bearable = Math.min(account.limit('learners') + footprintOf(published.tree), maxLearnerBacklog);
     if (failed !== 'snapshot') this.#scans.set(link, HELD_DURING_SCAN * bearable);
     const entries = new LogStream(storage, after, () => peer.streamProgress(link));
@@ -74,11 +75,6 @@ export class LogTransfers {
     this.#streams.get(link)?.abandon();
     this.#streams.delete(link);
     this.#scans.delete(link);
-  }
-
-  /** Inside an action, the stream of the snapshot would start before its SNAP was sent. */
-  #giveUpLater(link: QuorumLink, reason: string): void {
-    this.#host.clock.defer(() => this.#host.step(() => this.#giveUp(link, reason)));
   }
 
   #giveUp(link: QuorumLink, reason: string): void {

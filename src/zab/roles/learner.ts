@@ -235,9 +235,11 @@ export abstract class Learner {
   closed(link: LinkToken, reason: string): void {
     if (link !== this.link) return;
     this.link = null;
-    if (this.#phase !== 'connecting') return this.#leave(`lost the connection to the leader: ${reason}`);
+    if (this.#phase !== 'connecting')
+      return this.ctx.restartElection(`lost the connection to the leader: ${reason}`, 'info');
     // A leader opens its port once it knows that it leads. A leader without an election link is most likely dead.
-    if (!this.ctx.electionLinkUp(this.leaderId)) return this.#leave(`cannot reach the leader: ${reason}`);
+    if (!this.ctx.electionLinkUp(this.leaderId))
+      return this.ctx.restartElection(`cannot reach the leader: ${reason}`, 'info');
     if (this.ctx.now >= this.#dialUntil) return this.blocked(reason);
     this.#redialAt = this.ctx.now + DIAL_RETRY_DELAY;
   }
@@ -248,22 +250,18 @@ export abstract class Learner {
     this.ctx.restartElection(`cannot reach the leader: ${reason} (server ${this.leaderId})`);
   }
 
-  /** Leaves a leader that has stopped or resigned. */
-  #leave(reason: string): void {
-    this.ctx.restartElection(reason, 'info');
-  }
-
   /**
    * A voter is in a later election. If it is the server that we wait for, it will not lead us
    * (ZOOKEEPER-3109).
    */
   overtaken(voter: number): void {
-    if (voter === this.leaderId && this.#phase === 'connecting') this.#leave('the leader has started a new election');
+    if (voter === this.leaderId && this.#phase === 'connecting')
+      this.ctx.restartElection('the leader has started a new election', 'info');
   }
 
   electionLinkDown(peer: number): void {
     if (peer === this.leaderId && this.#phase === 'connecting')
-      this.#leave('the leader disconnected before it could be reached');
+      this.ctx.restartElection('the leader disconnected before it could be reached', 'info');
   }
 
   tick(): void {

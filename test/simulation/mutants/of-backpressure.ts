@@ -10,7 +10,7 @@ export const backpressureMutants: readonly Mutant[] = [
     name: 'backpressure: a learner always gets the log',
     why: 'the writes that pile up while the log is read must not end every attempt to catch up',
     file: 'src/server/replica/log-transfers.ts',
-    find: `    if (failed === 'log twice') return this.#giveUpLater(link, 'two transfers of the log have failed');
+    find: `    if (failed === 'log twice') return clock.defer(() => this.#host.step(() => this.#giveUp(link, 'it failed twice')));
     const bearable = Math.min(account.limit('learners') + footprintOf(published.tree), maxLearnerBacklog);
     if (failed !== 'snapshot') this.#scans.set(link, HELD_DURING_SCAN * bearable);
 `,

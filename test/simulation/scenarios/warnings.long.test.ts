@@ -159,6 +159,15 @@ describe('a warning names', () => {
     expect(warningsOf(sim)).toContainEqual(expect.stringMatching('^Cannot open channel to 3 at .* server3:3888'));
   });
 
+  test('a leader whose quorum port is blocked', async () => {
+    const sim = simulation({ seed: 1, fleet: true });
+    await sim.start();
+    const leader = sim.leader!;
+    sim.network.block(leader, 2881);
+    await sim.advance(5000);
+    expect(warningsOf(sim)).toContainEqual(expect.stringMatching(`cannot reach the leader: .*\\(server ${leader}\\)`));
+  });
+
   test('an instance with another secret', async () => {
     const sim = simulation({ seed: 1, fleet: true });
     await sim.start();

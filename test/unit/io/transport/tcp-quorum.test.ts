@@ -36,7 +36,7 @@ function learnerLink(before: readonly QuorumMessage[]) {
     pause: () => void (socket.isPaused = true),
     resume: () => void (socket.isPaused = false),
   };
-  const [dialled, released, socketClosed] = [vi.fn(), vi.fn(), vi.fn()];
+  const [released, socketClosed] = [vi.fn(), vi.fn()];
   const options = {
     clock,
     remote: '',
@@ -44,7 +44,6 @@ function learnerLink(before: readonly QuorumMessage[]) {
     logins: null,
     connectTimeout: 1000,
     linkCount: () => 1,
-    dialled,
     released,
     socketClosed,
   };

@@ -555,34 +555,15 @@ describe('the log', () => {
 
   it('reports a reachable server that does not connect back', async () => {
     const servers = await addresses([1, 2]);
-    const two = await rawServer(servers[1].electionPort);
+    await rawServer(servers[1].electionPort);
     const { lines, logger } = logOf();
     let now = 0;
     const one = await run(servers[0], servers, {}, { logger, clock: { ...clock, now: () => now } });
     one.open.sendElection(2, vote(1));
-    // It connects again when the first connection is over.
-    await eventually('a second connection', () => two.connections.length === 2);
-    expect(lines).toEqual([]);
-    now = 5000;
     await eventually('a log line', () => lines.length === 1);
-    expect(lines[0]).toMatch(/^warn Cannot open channel to 2 .*does not connect back/);
-  });
-
-  it('reports a leader whose quorum port is unreachable, and its recovery', async () => {
-    const servers = await addresses([1, 2]);
-    const { lines, logger } = logOf();
-    const one = await run(servers[0], servers, {}, { logger });
-    for (let i = 0; i < 3; i++) {
-      const attempt = one.dial(2);
-      await eventually('the link ends', () => attempt.ends.length === 1);
-    }
-    one.dial(2).link.close('not wanted any more');
-    const leader = `leader 2 at quorum address 127.0.0.1:${servers[1].quorumPort}`;
-    expect(lines).toEqual([expect.stringMatching(`^info Cannot connect to ${leader}: .*ECONNREFUSED`)]);
-    await rawServer(servers[1].quorumPort);
-    one.dial(2);
-    await eventually('two log lines', () => lines.length === 2);
-    expect(lines[1]).toBe(`info Connected to ${leader}`);
+    now = 60_000;
+    await eventually('a warning', () => lines.length === 2);
+    expect(lines[1]).toMatch(/^warn Cannot open channel to 2 .*does not connect back/);
   });
 
   it.each(['end', 'resetAndDestroy'] as const)('has no line for probes that connect and %s', async (how) => {
