@@ -300,7 +300,7 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'a leader without followers continues',
     why: 'a leader without a quorum of live followers steps down within syncLimit',
     file: leader,
-    find: "if (!config.quorum.isQuorum(alive)) return this.#ctx.restartElection('lost the quorum of followers');",
+    find: "if (!config.quorum.isQuorum(alive)) return this.#ctx.restartElection('lost the quorum of followers', 'info');",
     replace: '',
     seeds: 10,
     plan: 'isolated-leaders',
