@@ -282,7 +282,7 @@ export abstract class SimServer {
 }
 
 export const isShutdownWarning = (level: string, text: string): boolean =>
-  text.startsWith('the shutdown') && (level === 'warn' || text.includes('disk is still needed'));
+  text.startsWith('the shutdown') && (level === 'warn' || /disk is still needed|found no leader/.test(text));
 
 function describeFields(fields: Readonly<Record<string, unknown>>): string {
   const shown = Object.entries(fields).filter(([name]) => name !== 'server' && name !== 'stack');

@@ -80,6 +80,7 @@ export class Autopilot {
 
   constructor(host: AutopilotHost) {
     this.#host = host;
+    if (host.replica.lostLeader !== undefined) this.#running.set(host.replica.lostLeader, true);
     this.#wakeup = new Wakeup(host.clock);
     void this.#run();
   }

@@ -25,8 +25,8 @@ export interface DepartureHost {
 }
 
 /**
- * The wait at the end of an instance's shutdown. It ends when the leader releases the instance, and otherwise with a
- * warning: when the time is up, or as soon as no instance is left that would miss it.
+ * The wait at the end of an instance's shutdown. It ends when the leader releases the instance, with a warning
+ * when the time is up, or as soon as no instance is left that would miss it.
  */
 export class Departure {
   /** Until {@link wait} is called. */
@@ -99,7 +99,8 @@ export class Departure {
       const advice = 'Start it again, or a replacement, before another voter stops';
       if (this.#hasVote) logger('info', `no spare can take this vote, so the fleet has one less. ${advice}`, fields);
     } else if (!this.#hadVote) {
-      logger('warn', 'the shutdown found no leader: keep the data directory until the fleet has one', fields);
+      const level = this.#goesOn ? 'warn' : 'info';
+      logger(level, 'the shutdown found no leader: keep the data directory until the fleet has one', fields);
     } else if (this.#goesOn) {
       const problem = `the shutdown of server ${node.id} ends with its vote, which the fleet needs for a majority`;
       logger(

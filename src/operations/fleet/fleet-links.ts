@@ -119,6 +119,12 @@ export class FleetLinks implements LinkExtension, Guide, Guided, Surveyed {
     return this.#peer.now - this.#host.writingSince() > this.patience;
   }
 
+  /** A leader that shuts down first counts itself out of the failures that are tolerated. */
+  get lostLeader(): number | undefined {
+    const wasSound = 2 * (this.#heard.failuresTolerated + 1) >= this.#peer.config.quorum.ids.length;
+    return wasSound ? this.#leaders.at(-1)?.id : undefined;
+  }
+
   get #isLeader(): boolean {
     return this.#peer.kind === 'leading';
   }

@@ -59,6 +59,8 @@ export interface Surveyed {
   readonly reports: FleetReports;
   /** How long a ping or a write can stay unanswered, in ms. */
   readonly patience: number;
+  /** The last leader that this server has followed, unless that might have announced its shutdown. */
+  readonly lostLeader: number | undefined;
   survey(): Survey;
   /** Has no effect unless this server leads. The learners get it with their next ping. */
   publish(verdict: Verdict): void;

@@ -15,7 +15,7 @@ function simulation(options: SimulationOptions): Simulator {
 }
 
 const warningsOf = (sim: Simulator): string[] =>
-  sim.story(Number.POSITIVE_INFINITY).match(/(?<=\b(?:warn|error): )(?!the shutdown (?:ends with|found no)).*/g) ?? [];
+  sim.story(Number.POSITIVE_INFINITY).match(/(?<=\b(?:warn|error): ).*/g) ?? [];
 
 async function healthy(sim: Simulator): Promise<void> {
   await sim.settled();
@@ -126,7 +126,7 @@ describe('a warning names', () => {
     return { sim, id };
   }
 
-  test.each(cases(['following', 'observing']))('an instance that was %s and has %s', async (role, fault) => {
+  test.each(cases(['leading', 'following', 'observing']))('an instance that was %s and has %s', async (role, fault) => {
     const { sim, id } = await failing({ fleet: true, servers: 4 }, role, fault);
     await sim.advance(5000);
     const named = `^autopilot: server ${id} at [\\d.]+:2880 is down or late|^stopped following: no message .*\\(server ${id}\\)`;

@@ -35,7 +35,7 @@ test('a fleet on real sockets warns of a failure, but not of its deployments', a
   }
   expect(warnings).toEqual([]);
 
-  const failed = nodes.find(({ role }) => role === 'following')!;
+  const failed = nodes.find(({ role }) => role === 'leading')!;
   await failed.stop();
   await eventually('a warning', () => warnings.some((text) => text.startsWith(`autopilot: server ${failed.id} at `)));
 });
