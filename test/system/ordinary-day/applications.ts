@@ -62,12 +62,13 @@ async function accounts({ library, node, server, sleep, chance, tally, every }: 
     const add = async (hold: Hold) => {
       const before = balances.get(customer) ?? '';
       await sleep(isSlow ? timeUp - tally.sim.now - chance.between(1, 2) : 20);
-      if (before.includes(name)) return;
+      if (before.includes(name)) return tally.end(name, server);
       await balances.set(customer, `${before} ${name}`, { fence: hold });
+      tally.end(name, server);
       // A deposit that is missing later was overwritten by a holder that had not seen it.
       void sleep(500).then(() => balances.get(customer)!.includes(name) || tally.wrongResults++);
     };
-    return new Lock(node.session, `/locks/${customer}`).run(add, { fence: job }).then(() => tally.end(name, server));
+    return new Lock(node.session, `/locks/${customer}`).run(add, { fence: job });
   };
   const pay = async () => {
     const customer = `customer-${chance.below(2)}`;
