@@ -64,8 +64,8 @@ export abstract class Acquirable<H extends Held = Hold> {
    */
   async run<T>(work: (hold: H) => T | Promise<T>, options?: WriteOptions): Promise<T> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
-    return this.#take(options, true, async (taken, { ended }) => {
-      const hold = taken as H;
+    return this.#take(options, true, async (taken, { fence }) => {
+      const [hold, ended] = [taken as H, fence?.ended];
       const finished = delayShutdown(this.source);
       // Work that outlasts its fence has been given up, and so must not delay a shutdown.
       const stop = onAbort(ended, finished);

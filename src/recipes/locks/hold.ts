@@ -178,7 +178,7 @@ export class ZnodeHold implements Hold {
       else hold.#stops.push(...stops);
     } else if (HOLD_PARTS.has(hold)) {
       for (const part of HOLD_PARTS.get(hold)!) ZnodeHold.tie(part, tie);
-    } else if (tie.ended !== undefined) {
+    } else if (tie.fence !== undefined) {
       onAbort(hold.lost, tie.releaseAtEnd(hold));
     }
   }

@@ -16,8 +16,6 @@ const PATIENCE = 1000;
 
 /** What ends a new hold and the wait for it, besides its session and its caller: its `fence`, and a shutdown. */
 export class Tie {
-  /** Aborted when the fence has ended. */
-  readonly ended: AbortSignal | undefined;
   readonly fence: Fence | undefined;
   /** The signal of the fence. */
   readonly #signal: AbortSignal | undefined;
@@ -30,7 +28,6 @@ export class Tie {
     const fence = fenceIn(options, source, path);
     this.#source = source;
     this.#path = path;
-    this.ended = fence?.ended;
     this.fence = fence;
     // This access also tells a job that its work can give up, so that a return after an abort completes nothing.
     this.#signal = fence && ((options!.fence as Partial<Owner>).signal ?? fence.ended);
@@ -45,7 +42,7 @@ export class Tie {
         cause instanceof ShutdownError ? cause : new ZabError('ENDED_HOLD', what, 'not-done', this.#path, { cause }),
       );
     };
-    return this.#watch(this.#source, refuse, () => refuse(this.ended?.reason));
+    return this.#watch(this.#source, refuse, () => refuse(this.fence?.ended.reason));
   }
 
   /** Aborts the `signal` of a hold, and releases the hold, when it must. Returns the functions that cancel that. */
@@ -60,12 +57,13 @@ export class Tie {
   releaseAtEnd(hold: { release(): Promise<void> }): () => void {
     const failed = (error: unknown): void =>
       warn(this.#source, 'cleanup', `a hold could not be released at the end of its fence: ${messageOf(error)}`);
-    return onAbort(this.ended, () => void hold.release().catch(failed));
+    return onAbort(this.fence?.ended, () => void hold.release().catch(failed));
   }
 
   #watch(source: object, tell: (reason: unknown) => void, end: () => void): (() => void)[] {
     const signal = this.#signal;
-    const stops = signal === undefined ? [] : [onAbort(signal, () => tell(signal.reason)), onAbort(this.ended, end)];
+    const stops =
+      signal === undefined ? [] : [onAbort(signal, () => tell(signal.reason)), onAbort(this.fence?.ended, end)];
     stops.push(onShutdown(source, this.#owner, tell));
     return stops;
   }
