@@ -2,9 +2,10 @@ import type { ServerSpec } from '../../api/members.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
-import type { Decision, FleetHealth, InstanceDiagnosis } from '../fleet/fleet-health.ts';
+import type { FleetHealth } from '../fleet/fleet-health.ts';
 import { addressOf } from '../fleet/status.ts';
 import type { Surveyed } from '../fleet/survey.ts';
+import type { FleetView, InstanceView } from './page-views.ts';
 
 /** How often an inquiry looks for its answer, in ms. */
 const PERIOD = 10;
@@ -15,25 +16,8 @@ const SPLIT = 'two ensembles have the name of this fleet. Follow docs/operations
 /** Why the health is unknown. */
 type Obstacle = 'no quorum' | 'no answer' | 'not permitted';
 
-type Listed = Pick<InstanceDiagnosis, 'id' | 'address' | 'role'>;
-type Undiagnosed = Listed & Readonly<Record<Exclude<keyof InstanceDiagnosis, keyof Listed>, null>>;
-
-/** The field `fleet` of `/api/overview` (docs/reference/http.md#the-fleet-as-json). Null stands for unknown. */
-export interface FleetOverview {
-  readonly state: 'current' | Obstacle;
-  readonly leaderId: number | null;
-  readonly targetVoters: number | null;
-  readonly failuresTolerated: number | null;
-  /** The machine or zone that has a majority of the votes. Null if there is none, and absent if that is unknown. */
-  readonly majorityIn?: string | null;
-  /** The warning about another ensemble of this name. Absent unless this instance has recently met one. */
-  readonly split?: string;
-  readonly instances: readonly (InstanceDiagnosis | Undiagnosed)[];
-  readonly decisions: readonly Decision[] | null;
-}
-
 /** The fleet as its leader sees it now, or else the members that this instance last knew, without their health. */
-export async function fleetOverview(host: ServiceHost, fleet: Surveyed, canMonitor: boolean): Promise<FleetOverview> {
+export async function fleetOverview(host: ServiceHost, fleet: Surveyed, canMonitor: boolean): Promise<FleetView> {
   const { node } = host;
   const health = canMonitor ? await askLeader(host, fleet) : 'not permitted';
   const leaderId = node.serving ? (node.leaderId ?? null) : null;
@@ -61,7 +45,7 @@ async function askLeader({ node, clock, isCutOff }: ServiceHost, fleet: Surveyed
   return 'no quorum';
 }
 
-const undiagnosed = (server: ServerSpec): Undiagnosed => ({
+const undiagnosed = (server: ServerSpec): InstanceView => ({
   id: server.id,
   address: formatAddress(addressOf(server)),
   role: server.role === 'observer' ? 'observer' : 'voter',

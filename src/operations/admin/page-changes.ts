@@ -1,7 +1,7 @@
 import type { Session } from '../../api/session.ts';
 import { Perms } from '../../base/model/codes.ts';
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
-import type { Acl, Id } from '../../base/model/records.ts';
+import type { Id } from '../../base/model/records.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
 import { allocBytes, writeOctets } from '../../base/util/bytes.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
@@ -10,21 +10,9 @@ import { checkedId, discardDeadLetter, retryDeadLetter } from '../../recipes/que
 import { parentsOf } from '../../recipes/queues/layout.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import { PageError } from './page-error.ts';
+import type { DeadLetterChange, PageChange } from './page-views.ts';
 
-/** A change that the page requests. `data` is in base64, and `version` is the one that the page displays. */
-export type PageChange =
-  | {
-      readonly kind: 'create';
-      readonly path: string;
-      readonly data: string;
-      readonly acl: readonly Acl[];
-      readonly isSequential: boolean;
-    }
-  | { readonly kind: 'setData'; readonly path: string; readonly data: string; readonly version: number }
-  | { readonly kind: 'delete'; readonly path: string; readonly version: number }
-  | { readonly kind: 'setAcl'; readonly path: string; readonly acl: readonly Acl[]; readonly version: number }
-  /** `path` is that of a queue, and `id` that of one of its dead letters. */
-  | { readonly kind: 'retry' | 'discard'; readonly path: string; readonly id: string };
+type Change = PageChange | DeadLetterChange;
 
 const STATUS: Partial<Record<ErrorCode, number>> = {
   NO_AUTH: 403,
@@ -84,7 +72,7 @@ async function checkIdentity(path: string, czxid: unknown, session: Session, sig
   if (stat !== null && formatZxid(stat.czxid) !== czxid) throw new ZabError('BAD_VERSION', `${path} was replaced`);
 }
 
-async function applyChange(change: PageChange, session: Session, signal: AbortSignal): Promise<string> {
+async function applyChange(change: Change, session: Session, signal: AbortSignal): Promise<string> {
   const { path } = change;
   switch (change.kind) {
     case 'create': {
@@ -138,7 +126,7 @@ const isEntry = (value: unknown): boolean =>
   ((value.perms as number) & ~Perms.ALL) === 0;
 const isAcl = (value: unknown): boolean => Array.isArray(value) && value.length > 0 && value.every(isEntry);
 
-const REQUIRED_FIELDS: Readonly<Record<PageChange['kind'], Readonly<Record<string, (value: unknown) => boolean>>>> = {
+const REQUIRED_FIELDS: Readonly<Record<Change['kind'], Readonly<Record<string, (value: unknown) => boolean>>>> = {
   create: { data: isBase64, acl: isAcl, isSequential: (value) => typeof value === 'boolean' },
   setData: { data: isBase64, version: isVersion },
   delete: { version: isVersion },
@@ -147,12 +135,12 @@ const REQUIRED_FIELDS: Readonly<Record<PageChange['kind'], Readonly<Record<strin
   discard: { id: isText },
 };
 
-function readChange(requested: unknown): PageChange {
+function readChange(requested: unknown): Change {
   if (!isFields(requested) || !isText(requested.kind) || !Object.hasOwn(REQUIRED_FIELDS, requested.kind))
     throw new PageError(400, 'Unknown kind of change.');
-  const needed = { path: isText, ...REQUIRED_FIELDS[requested.kind as PageChange['kind']] };
+  const needed = { path: isText, ...REQUIRED_FIELDS[requested.kind as Change['kind']] };
   for (const [name, isValid] of Object.entries(needed)) {
     if (!isValid(requested[name])) throw new PageError(400, `The field ${name} is missing or invalid.`);
   }
-  return requested as unknown as PageChange;
+  return requested as unknown as Change;
 }

@@ -6,9 +6,10 @@ import type { LearnerReport } from '../../server/replica/hooks.ts';
 import { fleetOf } from '../fleet/autopilot-service.ts';
 import type { Caller } from './caller.ts';
 import { failuresTolerated } from './fault-tolerance.ts';
-import { type FleetOverview, fleetOverview } from './fleet-overview.ts';
+import { fleetOverview } from './fleet-overview.ts';
 import type { PageArchive } from './page-archive.ts';
 import { hasTree } from './page-error.ts';
+import type { FleetView, MemberView } from './page-views.ts';
 import { operators } from './policy.ts';
 
 /* The page's API for the state of the ensemble. Whatever this server does not know is null. */
@@ -20,16 +21,6 @@ import { operators } from './policy.ts';
 export type MemberState =
   | { readonly kind: 'serving'; readonly mode: string; readonly zxid: string; readonly clients: number }
   | { readonly kind: 'not-serving' | 'closed' | 'silent' | 'unknown' };
-
-interface Member {
-  readonly id: number;
-  readonly host: string;
-  readonly status: string;
-  /** Whether the member takes part in the ensemble. */
-  readonly isUp: boolean | null;
-  readonly zxid: string | null;
-  readonly clients: number | null;
-}
 
 /** The metrics that the page shows. */
 const SHOWN_METRICS = `global_sessions uptime approximate_data_size cnt_readlatency cnt_updatelatency p50_updatelatency
@@ -73,10 +64,10 @@ export async function overview(
 }
 
 interface Membership {
-  readonly members: readonly Member[];
+  readonly members: readonly MemberView[];
   readonly tolerated: { readonly least: number; readonly most: number };
   readonly synchronising: readonly number[];
-  readonly fleet: FleetOverview | null;
+  readonly fleet: FleetView | null;
 }
 
 async function queriedMembership(
@@ -88,7 +79,7 @@ async function queriedMembership(
   const { servers } = node.members;
   const states = await Promise.all(servers.map((server) => (server.id === node.id ? undefined : query(server))));
   const learners = canMonitor && node.role === 'leading' ? report.learners : undefined;
-  const members = servers.map((server, i): Member => {
+  const members = servers.map((server, i): MemberView => {
     const state = states[i];
     const facts = state === undefined ? ownFacts(host) : factsOf(server, state, learners, node.leaderId);
     return { id: server.id, host: server.host, ...facts };
@@ -98,10 +89,10 @@ async function queriedMembership(
 }
 
 /** The page needs only `fleet`. The other fields are derived from it, for programs that read any server's overview. */
-function fleetMembership(host: ServiceHost, fleet: FleetOverview, queried: readonly Member[]): Membership {
+function fleetMembership(host: ServiceHost, fleet: FleetView, queried: readonly MemberView[]): Membership {
   const { node } = host;
   const { servers } = node.members;
-  const members = servers.map(({ id, host: name, role }): Member => {
+  const members = servers.map(({ id, host: name, role }): MemberView => {
     if (id === node.id) return { id, host: name, ...ownFacts(host) };
     const problems = fleet.instances.find((instance) => instance.id === id)?.problems;
     const absence = problems?.find((problem) => problem === 'down' || problem === 'synchronising');
@@ -116,7 +107,7 @@ function fleetMembership(host: ServiceHost, fleet: FleetOverview, queried: reado
   return { members, tolerated: tolerated(servers, members, fleet.failuresTolerated), synchronising, fleet };
 }
 
-type MemberFacts = Omit<Member, 'id' | 'host'>;
+type MemberFacts = Omit<MemberView, 'id' | 'host'>;
 
 /** Connections without a session, such as those of four-letter words, are not clients. */
 const clientCount = ({ report }: ServiceHost): number =>
@@ -156,7 +147,7 @@ function factsOf(
 /** The bounds differ if it matters whether a member of unknown state is up. A fleet has its autopilot's figure. */
 function tolerated(
   servers: readonly ServerSpec[],
-  members: readonly Member[],
+  members: readonly MemberView[],
   ofFleet: number | null,
 ): Membership['tolerated'] {
   if (ofFleet !== null) return { least: ofFleet, most: ofFleet };

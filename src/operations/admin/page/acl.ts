@@ -1,4 +1,4 @@
-import type { AclEntry } from './api.ts';
+import type { AclEntry } from '../page-views.ts';
 import { h, table } from './dom.ts';
 
 const PERMISSIONS = [

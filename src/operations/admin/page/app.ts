@@ -1,4 +1,5 @@
-import { AccessDeniedError, fetchApi, type Status, UnreachableError } from './api.ts';
+import type { Status } from '../page-views.ts';
+import { AccessDeniedError, fetchApi, UnreachableError } from './api.ts';
 import { showApplication } from './application.ts';
 import { showSessions, showWatches } from './clients.ts';
 import { credentialsForm, logoutButton } from './credentials.ts';

@@ -1,5 +1,6 @@
+import type { DeadLetterChange } from '../page-views.ts';
 import type { LockView, RecipeList } from '../recipes/views.ts';
-import { type DeadLetterChange, fetchApi, requestChange } from './api.ts';
+import { fetchApi, requestChange } from './api.ts';
 import { fill, h } from './dom.ts';
 import { clock, count } from './format.ts';
 import { linkToRecipe } from './links.ts';

@@ -1,5 +1,6 @@
+import type { PageChange, Znode } from '../page-views.ts';
 import { AclField, aclTable, OPEN } from './acl.ts';
-import { base64, type PageChange, requestChange, UnreachableError, type Znode } from './api.ts';
+import { base64, requestChange, UnreachableError } from './api.ts';
 import { DataField } from './data-field.ts';
 import { fill, h } from './dom.ts';
 import { bestFormat, bytesOf, shown } from './format.ts';

@@ -1,4 +1,5 @@
-import { type ChildView, fetchApi, type Znode } from './api.ts';
+import type { ChildView, Znode } from '../page-views.ts';
+import { fetchApi } from './api.ts';
 import { fill, h } from './dom.ts';
 import { bytes, count } from './format.ts';
 import { atParameter, linkTo, type Moment } from './links.ts';

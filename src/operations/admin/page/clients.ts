@@ -1,4 +1,5 @@
-import { fetchApi, type SessionView } from './api.ts';
+import type { SessionView } from '../page-views.ts';
+import { fetchApi } from './api.ts';
 import { card, fill, h, table } from './dom.ts';
 import { count, counted } from './format.ts';
 import { linkTo } from './links.ts';

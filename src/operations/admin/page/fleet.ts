@@ -1,4 +1,4 @@
-import type { DecisionView, FleetView, InstanceView } from './api.ts';
+import type { DecisionView, FleetView, InstanceView } from '../page-views.ts';
 import { card, fill, h, table } from './dom.ts';
 import { type Fact, factElement, unknown } from './facts.ts';
 import { time } from './format.ts';

@@ -1,4 +1,4 @@
-import type { Metrics } from './api.ts';
+import type { Metrics } from '../page-views.ts';
 import { Chart } from './charts.ts';
 import { h } from './dom.ts';
 

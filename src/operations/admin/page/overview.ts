@@ -1,4 +1,5 @@
-import { fetchApi, type MemberView, type Metrics, type Overview } from './api.ts';
+import type { MemberView, Metrics, Overview } from '../page-views.ts';
+import { fetchApi } from './api.ts';
 import { card, fill, h, table } from './dom.ts';
 import { type Fact, factElement, unknown } from './facts.ts';
 import { FleetCards } from './fleet.ts';

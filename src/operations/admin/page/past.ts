@@ -1,4 +1,5 @@
-import { fetchApi, type History, type HistoryEntry, UnreachableError } from './api.ts';
+import type { History, HistoryEntry } from '../page-views.ts';
+import { fetchApi, UnreachableError } from './api.ts';
 import { fill, h, table } from './dom.ts';
 import { bestFormat, bytesOf, count, counted, time } from './format.ts';
 import { linkTo, type Moment } from './links.ts';

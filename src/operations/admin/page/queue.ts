@@ -1,5 +1,5 @@
+import type { DeadLetterChange } from '../page-views.ts';
 import type { ElementView, ListName, Match, QueueView } from '../recipes/views.ts';
-import type { DeadLetterChange } from './api.ts';
 import { card, fill, h } from './dom.ts';
 import { type Fact, factCard, factElement } from './facts.ts';
 import { count } from './format.ts';

@@ -1,5 +1,6 @@
+import type { DeadLetterChange } from '../page-views.ts';
 import type { ContenderView, MapView, RecipeView, ScheduleView, Some } from '../recipes/views.ts';
-import { type DeadLetterChange, fetchApi } from './api.ts';
+import { fetchApi } from './api.ts';
 import { h } from './dom.ts';
 import { factCard } from './facts.ts';
 import { duration, time } from './format.ts';

@@ -1,5 +1,6 @@
+import type { Znode } from '../page-views.ts';
 import { aclTable } from './acl.ts';
-import { AccessDeniedError, credentials, fetchApi, UnreachableError, type Znode } from './api.ts';
+import { AccessDeniedError, credentials, fetchApi, UnreachableError } from './api.ts';
 import { changeButtons } from './changes.ts';
 import { ChildList } from './children.ts';
 import { credentialsForm } from './credentials.ts';
