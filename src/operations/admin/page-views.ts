@@ -142,7 +142,7 @@ export interface HistoryEntry {
   readonly unconfirmed?: true;
 }
 
-export interface History {
+export interface HistoryView {
   readonly total: number;
   readonly changes: readonly HistoryEntry[];
   /** Whether an ACL hides earlier changes, or all. */

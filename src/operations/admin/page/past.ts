@@ -1,4 +1,4 @@
-import type { History, HistoryEntry } from '../page-views.ts';
+import type { HistoryEntry, HistoryView } from '../page-views.ts';
 import { fetchApi, UnreachableError } from './api.ts';
 import { fill, h, table } from './dom.ts';
 import { bestFormat, bytesOf, count, counted, time } from './format.ts';
@@ -44,7 +44,7 @@ export async function fillSlider(
 export async function fillHistory(element: HTMLElement, path: string, signal: AbortSignal): Promise<void> {
   fill(element, h('p', { class: 'soft' }, 'reading the log …'));
   try {
-    const { total, changes, isHidden } = await fetchApi<History>('history', { path }, signal);
+    const { total, changes, isHidden } = await fetchApi<HistoryView>('history', { path }, signal);
     const rows = changes.map((change) => [
       h('a', { href: linkTo(path, change) }, time(change.time)),
       change.unconfirmed ? `${change.type} (unconfirmed)` : change.type,
