@@ -233,7 +233,8 @@ describe('a shutdown that interrupts many jobs', () => {
     signal.addEventListener('abort', () => bed.sim.pause(1, 1500));
     const { id } = node().session;
     await run(node().shutdown());
-    expect(bed.sim.treeOf(1).getEphemerals(id, '/')).toEqual([]);
+    await run(node(2).sync());
+    expect(bed.sim.treeOf(2).getEphemerals(id, '/')).toEqual([]);
   });
 });
 
