@@ -1,12 +1,6 @@
 import { framesIn } from '../base/util/exceptions.ts';
-import { emitHostWarning } from '../base/util/host-warning.ts';
-
-const warned = new Set<string>();
+import { warnOnce as warnOnceOfKind } from '../base/util/warn-once.ts';
 
 /** Warns once for each message and line of code, however many seeds run it. `site` is a stack or its frames. */
-export function warnOnce(message: string, site = ''): void {
-  const key = `${message}${framesIn(site)[0]}`;
-  if (warned.has(key)) return;
-  warned.add(key);
-  emitHostWarning(`${message}\n${site}`.trimEnd());
-}
+export const warnOnce = (message: string, site = ''): void =>
+  warnOnceOfKind(`${message}\n${site}`.trimEnd(), undefined, `${message}${framesIn(site)[0]}`);

@@ -10,18 +10,8 @@ import type { ZnodeTable } from './store/znode-table.ts';
  */
 export class Owners {
   readonly #ephemerals = new LongMap<Set<number>>();
-  readonly #containers = new SlotSet();
-  readonly #ttls = new SlotSet();
-
-  /** A copy, for checks. */
-  get containers(): Set<number> {
-    return new Set(this.#containers);
-  }
-
-  /** A copy, for checks. */
-  get ttls(): Set<number> {
-    return new Set(this.#ttls);
-  }
+  readonly containers = new SlotSet();
+  readonly ttls = new SlotSet();
 
   of(session: Long): ReadonlySet<number> | undefined {
     return this.#ephemerals.get(session);
@@ -34,44 +24,30 @@ export class Owners {
 
   /** The containers and the znodes with a TTL. Iteration continues while they change. */
   *disposable(): Generator<number, void> {
-    yield* this.#containers;
-    yield* this.#ttls;
+    yield* this.containers;
+    yield* this.ttls;
   }
 
   add(table: ZnodeTable, slot: number): void {
     const words = table.words(slot);
-    switch (ownerKind(words[OWNER], words[OWNER + 1])) {
-      case OwnerKind.session: {
-        const session = longAt(words, OWNER);
-        const owned = this.#ephemerals.get(session);
-        if (owned !== undefined) owned.add(slot);
-        else this.#ephemerals.set(session, new Set([slot]));
-        break;
-      }
-      case OwnerKind.container:
-        this.#containers.add(slot);
-        break;
-      case OwnerKind.ttl:
-        this.#ttls.add(slot);
-        break;
-    }
+    const kind = ownerKind(words[OWNER], words[OWNER + 1]);
+    if (kind !== OwnerKind.session) return this.#disposableOf(kind)?.add(slot);
+    const session = longAt(words, OWNER);
+    const owned = this.#ephemerals.get(session);
+    if (owned !== undefined) owned.add(slot);
+    else this.#ephemerals.set(session, new Set([slot]));
   }
 
   remove(table: ZnodeTable, slot: number): void {
     const words = table.words(slot);
-    switch (ownerKind(words[OWNER], words[OWNER + 1])) {
-      case OwnerKind.session: {
-        const session = longAt(words, OWNER);
-        const owned = this.#ephemerals.get(session);
-        if (owned?.delete(slot) && owned.size === 0) this.#ephemerals.delete(session);
-        break;
-      }
-      case OwnerKind.container:
-        this.#containers.delete(slot);
-        break;
-      case OwnerKind.ttl:
-        this.#ttls.delete(slot);
-        break;
-    }
+    const kind = ownerKind(words[OWNER], words[OWNER + 1]);
+    if (kind !== OwnerKind.session) return this.#disposableOf(kind)?.delete(slot);
+    const session = longAt(words, OWNER);
+    const owned = this.#ephemerals.get(session);
+    if (owned?.delete(slot) && owned.size === 0) this.#ephemerals.delete(session);
+  }
+
+  #disposableOf(kind: number): SlotSet | undefined {
+    return kind === OwnerKind.container ? this.containers : kind === OwnerKind.ttl ? this.ttls : undefined;
   }
 }

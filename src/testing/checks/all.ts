@@ -1,6 +1,4 @@
-import type Long from 'long';
 import type { ServerSpec } from '../../api/members.ts';
-import type { LogEntry } from '../../zab/entry.ts';
 import { ProbeFanOut } from '../probes/fan-out.ts';
 import { Acks } from './acks.ts';
 import { Commits } from './commits.ts';
@@ -21,7 +19,7 @@ import { Synchronisations } from './synchronisations.ts';
 export class Checks extends ProbeFanOut {
   /** The committed history of the run, from its origin. */
   readonly committed: readonly Proposal[];
-  readonly #ledger: Ledger;
+  readonly ledger: Ledger;
   readonly #quorum: Electorate;
 
   /** @param report receives every violation immediately; later ones can be consequences of the first */
@@ -48,7 +46,7 @@ export class Checks extends ProbeFanOut {
       new Digests(ledger, deliveries),
       new SessionRules(ledger, deliveries),
     ]);
-    this.#ledger = ledger;
+    this.ledger = ledger;
     this.#quorum = quorum;
     this.committed = deliveries.committed;
   }
@@ -65,14 +63,6 @@ export class Checks extends ProbeFanOut {
    * @param maxLost how many of its last entries can be missing without preventing its start
    */
   forgot(server: number, maxLost = Number.POSITIVE_INFINITY): void {
-    this.#ledger.forgot(server, maxLost);
-  }
-
-  /**
-   * Adds history that is on disk before the run starts: consecutive entries, the first directly after `after`. An entry
-   * without bytes matches any content.
-   */
-  preload(after: Long, entries: readonly LogEntry[]): void {
-    this.#ledger.preload(after, entries);
+    this.ledger.forgot(server, maxLost);
   }
 }

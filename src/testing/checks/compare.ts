@@ -112,14 +112,13 @@ const showAcl = ({ perms, scheme, id }: Acl): string => `${perms}:${scheme}:${id
 export function checkTree(tree: ZnodeTree): string | null {
   const { table, owners } = tree;
   const top = table.find('');
-  const { containers, ttls } = owners;
-  let listed = containers.size + ttls.size;
+  let listed = owners.containers.size + owners.ttls.size;
   for (const slots of owners.sets()) listed += slots.size;
   let owned = 0;
   let count = 0;
   for (let slot = top; slot !== 0; slot = table.following(slot, top)) {
     count++;
-    const list = ownerList(tree, slot, containers, ttls);
+    const list = ownerList(tree, slot);
     if (list === null) continue;
     owned++;
     if (list?.has(slot) !== true) return `${outer(table.path(slot))}: missing from its owner's list`;
@@ -132,20 +131,15 @@ export function checkTree(tree: ZnodeTree): string | null {
 }
 
 /** The list that must hold an owned znode, or null for one without an owner. */
-function ownerList(
-  { table, owners }: ZnodeTree,
-  slot: number,
-  containers: ReadonlySet<number>,
-  ttls: ReadonlySet<number>,
-): ReadonlySet<number> | undefined | null {
+function ownerList({ table, owners }: ZnodeTree, slot: number): Pick<Set<number>, 'has'> | undefined | null {
   const words = table.words(slot);
   switch (ownerKind(words[OWNER], words[OWNER + 1])) {
     case OwnerKind.session:
       return owners.of(longAt(words, OWNER));
     case OwnerKind.container:
-      return containers;
+      return owners.containers;
     case OwnerKind.ttl:
-      return ttls;
+      return owners.ttls;
     default:
       return null;
   }

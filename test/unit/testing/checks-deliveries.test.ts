@@ -194,7 +194,7 @@ describe('Integrity', () => {
 
   it('preloaded history counts as broadcast', () => {
     const s = new Story(3, 0, false);
-    s.checks.preload(makeZxid(0, 0), [new LogEntry(a.zxid, new Uint8Array(0)), b]);
+    s.checks.ledger.preload(makeZxid(0, 0), [new LogEntry(a.zxid, new Uint8Array(0)), b]);
     for (const id of [1, 2, 3]) s.boot(id, b.zxid, 1);
     for (const id of [1, 2, 3]) s.show(id, a, b);
     s.reign(2, 1, 2, 3);

@@ -178,7 +178,7 @@ describe('TreeComplete when a tree is served', () => {
 
 it('TreeComplete: an ephemeral without a session is a violation in any history', () => {
   const s = new Story(3, 0, false);
-  s.checks.preload(makeZxid(0, 0), [new LogEntry(created.zxid, new Uint8Array(0))]);
+  s.checks.ledger.preload(makeZxid(0, 0), [new LogEntry(created.zxid, new Uint8Array(0))]);
   for (const server of [1, 2, 3]) s.boot(server, created.zxid, 1);
   s.show(1, created);
   expect(s.broken).toEqual(['TreeComplete']);

@@ -77,7 +77,10 @@ export function addBackup(sim: Simulator, store: MemoryStore, fleet = 'shop'): s
   const [{ zxid }] = past.entries;
   const name = backupName(fleet, FORMER, zxid, 0);
   store.entries.set(name, past.snapshot()[1]);
-  sim.checks.preload(ZXID_NONE, [...past.entries, new LogEntry(makeZxid(epochAfterBackup(zxid), 1), new Uint8Array())]);
+  sim.checks.ledger.preload(ZXID_NONE, [
+    ...past.entries,
+    new LogEntry(makeZxid(epochAfterBackup(zxid), 1), new Uint8Array()),
+  ]);
   for (const id of sim.servers) sim.checks.forgot(id);
   demandData(sim);
   return name;
