@@ -151,7 +151,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'containers are never removed',
     why: 'the cleaner removes empty containers (docs/internals/protocol/znodes.md#types)',
     file: 'src/tree/owners.ts',
-    find: '    yield* this.#containers;\n',
+    find: '    yield* this.containers;\n',
     replace: '',
     seeds: 10,
   },
