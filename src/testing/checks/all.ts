@@ -55,14 +55,4 @@ export class Checks extends ProbeFanOut {
   founded(servers: readonly ServerSpec[]): void {
     this.#quorum.found(servers);
   }
-
-  /**
-   * Declares the server's disk corrupt. Until the server serves again, the checks allow it to have lost data. Call this
-   * before its process ends.
-   *
-   * @param maxLost how many of its last entries can be missing without preventing its start
-   */
-  forgot(server: number, maxLost = Number.POSITIVE_INFINITY): void {
-    this.ledger.forgot(server, maxLost);
-  }
 }

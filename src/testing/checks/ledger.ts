@@ -62,8 +62,11 @@ export class Ledger extends NoopProbe {
       parent = this.proposals.find(entry.zxid) ?? this.proposals.add(entry.zxid, entry.bytes, parent);
   }
 
-  /** Declares the disk corrupt: until the server serves again, its log can lack up to `maxLost` entries at the end. */
-  forgot(server: number, maxLost: number): void {
+  /**
+   * Declares the disk corrupt: until the server serves again, its log can lack up to `maxLost` entries at the end. Call
+   * this before its process ends.
+   */
+  forgot(server: number, maxLost = Number.POSITIVE_INFINITY): void {
     this.#lossAllowed.set(server, maxLost);
   }
 

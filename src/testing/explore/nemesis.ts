@@ -127,7 +127,7 @@ export class Nemesis {
         if (this.#sim.isUp(id) || this.#down.has(id)) continue;
         // A server that refuses to start with its corrupt disk gets an empty one.
         if (this.#losingData === id && this.#hasLostData && this.#sim.errorOf(id) !== null) {
-          this.#sim.checks.forgot(id);
+          this.#sim.checks.ledger.forgot(id);
           this.#sim.disk(id).remove('/data');
         }
         this.#sim.restart(id);
@@ -329,7 +329,7 @@ export class Nemesis {
       const bits = lies ? this.#chance.between(0, 2) : this.#chance.between(1, 2);
       // A flipped bit can make the last entry look torn, and the next one the entry before it, but
       // no more.
-      this.#sim.checks.forgot(id, lies ? Number.POSITIVE_INFINITY : bits);
+      this.#sim.checks.ledger.forgot(id, lies ? Number.POSITIVE_INFINITY : bits);
       this.#sim.crash(id, { power: true });
       disk.lying = false;
       // Flip one bit at the end of the log, which has no copy in other files.

@@ -112,7 +112,7 @@ test.each(Object.entries(DAMAGES))(
     const { sim, seen } = stage({ seed: 3056, ensemble: { commitLogCount: 1 } });
     const snapshot = await logWithoutBeginning(sim);
     const before = files(sim, 3);
-    sim.checks.forgot(3);
+    sim.checks.ledger.forgot(3);
     damage(sim.disk(3), snapshot);
     // With 2, which has no more than it, it would lead, and all would get what it has.
     const back = seen.lines.length;
@@ -130,7 +130,7 @@ test.each(Object.entries(DAMAGES))(
     await bring(sim, 1, 2);
     expect(names(sim, 1)).toEqual(['a', 'b']);
     // If an operator removes the whole directory, it is restored from the others.
-    sim.checks.forgot(3);
+    sim.checks.ledger.forgot(3);
     sim.disk(3).remove('/data');
     await bring(sim, 3);
     expect(namesOnDisk(sim, 3)).toEqual(['a', 'b']);
@@ -149,7 +149,7 @@ test('ZOOKEEPER-2325, 3056: a directory that has lost all but its epochs does no
   await create(await sim.openSession(3), '/b');
   await level(sim, 3, 2);
   for (const id of sim.servers) sim.crash(id);
-  sim.checks.forgot(3);
+  sim.checks.ledger.forgot(3);
   for (const name of files(sim, 3)) if (!name.endsWith('Epoch')) sim.disk(3).remove(`/data/version-2/${name}`);
   sim.disk(3).remove('/data/version-2/zab-ensemble.watermark');
   expect(files(sim, 3)).toEqual(['acceptedEpoch', 'currentEpoch']);
@@ -162,7 +162,7 @@ test('ZOOKEEPER-2325, 3056: a directory that has lost all but its epochs does no
   expect(seen.has(/leading|serves$/, back)).toBe(false);
   await bring(sim, 1, 2);
   expect(names(sim, 1)).toEqual(['a', 'b']);
-  sim.checks.forgot(3);
+  sim.checks.ledger.forgot(3);
   sim.disk(3).remove('/data');
   await bring(sim, 3);
   await finale(sim);

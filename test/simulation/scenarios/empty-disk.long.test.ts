@@ -7,7 +7,7 @@ import { bring, bringLedBy3, create, names } from './kit.ts';
 const tickTime = 200;
 
 function wipe(sim, id) {
-  sim.checks.forgot(id);
+  sim.checks.ledger.forgot(id);
   sim.crash(id);
   sim.disk(id).remove('/data');
 }

@@ -67,5 +67,5 @@ export const epochFiles = (accepted: number, current: number): PastFile[] => [
 export function prepareDisk(sim: Simulator, id: number, files: readonly PastFile[], past: Past): void {
   for (const [name, content] of files) sim.disk(id).put(`/data/${name}`, content);
   sim.checks.ledger.preload(ZXID_NONE, past.entries);
-  sim.checks.forgot(id);
+  sim.checks.ledger.forgot(id);
 }

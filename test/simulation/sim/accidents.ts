@@ -84,7 +84,7 @@ async function leaveLaggards({ sim, chance, control, victim }: Scene): Promise<n
 export const emptyDisk = accident(async (scene) => {
   const { sim, chance, control, victim, host } = scene;
   const absent = await leaveLaggards(scene);
-  sim.checks.forgot(victim);
+  sim.checks.ledger.forgot(victim);
   host.disk.remove('/data');
   control.calmExcept(absent);
   await ticks(sim, chance.between(2, 15));
@@ -106,7 +106,7 @@ export const flippedBit = accident(async (scene) => {
   const bytes = host.disk.get(path)!;
   bytes[chance.below(Math.max(1, bytes.findLastIndex((byte) => byte !== 0) + 1))] ^= 1 << chance.below(8);
   sim.note(`a bit flips in ${path} of server ${victim}`);
-  sim.checks.forgot(victim);
+  sim.checks.ledger.forgot(victim);
   host.disk.put(path, bytes);
   let isRefused = false;
   sim.addProbe({ stopped: (id, error) => void (isRefused ||= id === victim && error !== null) });
@@ -232,7 +232,7 @@ export const divergedDisk = accident(
       throw new Violation('HistoryIsQuarantined', 'it was deleted');
     returned.kill();
     // Its own directory does not know what the copy has promised.
-    sim.checks.forgot(victim, 0);
+    sim.checks.ledger.forgot(victim, 0);
   },
   { ensemble: { reconfigEnabled: false }, places: () => [], clients: 0 },
 );

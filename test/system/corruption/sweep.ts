@@ -91,7 +91,7 @@ export async function runCase(one: Case): Promise<{ outcome: Outcome; why?: stri
   if (bytes === undefined) disk.remove(one.path);
   else disk.put(one.path, bytes);
   // The victim alone may forget. What counts is whether the ensemble does.
-  sim.checks.forgot(VICTIM);
+  sim.checks.ledger.forgot(VICTIM);
   try {
     for (const id of [VICTIM, LAGGING]) sim.restart(id);
     await sim.advance(3 * sim.tickTime);

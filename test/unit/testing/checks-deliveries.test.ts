@@ -304,7 +304,7 @@ describe('TimeNeverBack', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
-      s.checks.forgot(3);
+      s.checks.ledger.forgot(3);
       s.checks.died(3);
       s.boot(3);
       s.enter(1, 3);

@@ -92,14 +92,14 @@ describe('CommittedOnQuorum', () => {
     };
     expect(broken(restart)).toEqual(['CommittedOnQuorum', 'DurableIsKept']);
     const damaged = broken((s) => {
-      s.checks.forgot(2);
+      s.checks.ledger.forgot(2);
       restart(s);
     });
     // It began to serve meanwhile, so it is no longer excused.
     expect(damaged).toEqual(['CommittedOnQuorum', 'DurableIsKept']);
     const excused = broken((s) => {
       committed(s);
-      s.checks.forgot(2);
+      s.checks.ledger.forgot(2);
       s.checks.died(2);
       s.boot(2, a.zxid, 0);
     });
@@ -112,7 +112,7 @@ describe('CommittedOnQuorum, when a disk has lost what its server had acknowledg
     s.reign(1, 1, 2, 3);
     s.commit(a, 1, 2, 3);
     s.log(b, 1, 2);
-    s.checks.forgot(2, 1);
+    s.checks.ledger.forgot(2, 1);
     s.checks.died(2);
     s.boot(2, a.zxid, 0);
   };
@@ -159,7 +159,7 @@ describe('a corrupt log', () => {
       s.log(b, 1, 2, 3);
       s.log(c, 1, 2, 3);
       tell(s);
-      s.checks.forgot(3, 1);
+      s.checks.ledger.forgot(3, 1);
       s.checks.died(3);
       s.checks.booted(3);
       s.checks.recovered(3, { lastZxid: last.zxid, snapshotZxid: ZXID_NONE, acceptedEpoch: 1, currentEpoch: 1 });

@@ -81,7 +81,7 @@ export function addBackup(sim: Simulator, store: MemoryStore, fleet = 'shop'): s
     ...past.entries,
     new LogEntry(makeZxid(epochAfterBackup(zxid), 1), new Uint8Array()),
   ]);
-  for (const id of sim.servers) sim.checks.forgot(id);
+  for (const id of sim.servers) sim.checks.ledger.forgot(id);
   demandData(sim);
   return name;
 }

@@ -53,10 +53,10 @@ test.for(CASES)('a fleet restores again if its seed is lost at the stage $stage 
   // The checks know only one history, so the seed must not begin its own.
   first.disk.latency = { cached: [60_000, 60_000], durable: [60_000, 60_000] };
   await within(rig, 60_000, () => others.some((one) => recordOf(one)?.[stage] !== undefined));
-  rig.sim.checks.forgot(replace(rig, first, seed % 2 === 0).id);
+  rig.sim.checks.ledger.forgot(replace(rig, first, seed % 2 === 0).id);
   await within(rig, 120_000, () => rig.instances.every((one) => recordOf(one)?.lost === plan.id));
   rig.fleet.ensembleId = undefined;
-  for (const { id } of rig.instances) rig.sim.checks.forgot(id);
+  for (const { id } of rig.instances) rig.sim.checks.ledger.forgot(id);
   await rig.settle();
   for (const { tree } of rig.instances) expect(tree!.has('/kept')).toBe(true);
 });
@@ -138,7 +138,7 @@ test.for([true, false])(
     replace(rig, first);
     await within(rig, 120_000, () => rig.instances.every((one) => recordOf(one)?.lost !== undefined));
     rig.fleet.ensembleId = undefined;
-    for (const { id } of rig.instances) rig.sim.checks.forgot(id);
+    for (const { id } of rig.instances) rig.sim.checks.ledger.forgot(id);
     await rig.settle();
     expect(hasLogged(rig, 'founded from')).toBe(hasBackup);
   },
@@ -167,11 +167,11 @@ test('a first voter that has only accepted an epoch leaves, and is no new voter 
   await within(rig, 60_000, () => others.every(({ isReady }) => isReady) && store.entries.size > 1);
   for (const other of others) rig.crash(other);
   rig.dns = () => [voter.address];
-  rig.sim.checks.forgot(voter.id);
+  rig.sim.checks.ledger.forgot(voter.id);
   rig.boot(voter);
   await within(rig, 90_000, () => recordOf(voter)?.lost !== undefined);
 
-  rig.sim.checks.forgot(voter.id);
+  rig.sim.checks.ledger.forgot(voter.id);
   rig.dns = () => rig.instances.map(({ address }) => address);
   rig.boot(others[0]);
   await rig.kernel.sleep(20_000);
