@@ -127,7 +127,7 @@ test.each([3100, 30_000, 300_000])(
         servers: sim.specs.map(({ host, electionPort }) => ({ host, port: electionPort })),
         self: { host: 'joiner', quorumPort: 2888, electionPort: 3888 },
       },
-      { transport: tcpTransport({ sockets }), sockets, clock: machine.clock, random: sim.chance },
+      { transport: tcpTransport({ sockets }), sockets, clock: machine.clock, random: sim.chance, logger() {} },
     );
     await sim.advance(ms);
     sim.heal();

@@ -10,6 +10,7 @@ itEnforces({
   harmless: onLink(() => ({})),
   breaches: { ...LINK_BREACHES, ...SERVER_BREACHES },
   noDuty: [
+    'can show the progress of a handshake',
     'Where a server of the ensemble listens',
     "The peer's address, for logs",
     'With both counts and `leaderTimeout`',
