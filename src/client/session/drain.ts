@@ -71,17 +71,14 @@ export class Drain {
     return this.#parent?.root ?? this;
   }
 
-  /** Registers a hold or a loop. Call the returned function once, when it has ended. */
+  /** Registers a job, a hold or a loop. Call the returned function once, when it has ended. */
   enter(): () => void {
     return this.#all.enter();
   }
 
-  /** Like {@link enter}, for a delivery or a scheduled run, which a shutdown by default gives more time. */
+  /** Registers a delivery or a scheduled run as a job too, which a shutdown by default gives more time. */
   enterJob(): () => void {
-    const ends = [this.root.#jobs.enter(), this.enter()];
-    return () => {
-      for (const end of ends) end();
-    };
+    return this.root.#jobs.enter();
   }
 
   /** Resolves when no job is running. */

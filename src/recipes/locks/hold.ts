@@ -92,6 +92,7 @@ export class ZnodeHold implements Hold {
         return this.#loss.aborted;
       },
       isLost: () => this.#isLost(),
+      isOfJob: () => this.#tie?.isOfJob() === true,
       ended: this.#loss.signal,
       drain: internalsOf(session).drain,
       session: isReusable ? session : undefined,

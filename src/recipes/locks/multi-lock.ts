@@ -104,6 +104,7 @@ class AllHolds implements MultiHold {
       paths: fences.flatMap(({ paths }) => paths),
       isOver: () => this.lost.aborted,
       isLost: () => fences.some((fence) => fence.isLost()),
+      isOfJob: fences[0].isOfJob,
       ended: this.lost,
       drain: fences[0].drain,
       unseen: fences.flatMap(({ unseen = [] }) => unseen),

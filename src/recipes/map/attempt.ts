@@ -40,8 +40,7 @@ export class Attempt implements Journal {
     this.#bytesBefore = this.bytes;
     try {
       const value = body(this);
-      if (this.steps.length > this.#stepsBefore + 1)
-        for (const step of withHeld(this.steps.splice(this.#stepsBefore))) this.steps.push(step);
+      if (this.hasCompleted) for (const step of withHeld(this.steps.splice(this.#stepsBefore))) this.steps.push(step);
       return { value };
     } catch (error) {
       const lookups = lookupsIn(this.steps.slice(this.#stepsBefore));
@@ -89,9 +88,13 @@ export class Attempt implements Journal {
     this.footprint?.write(parents.entries);
   }
 
+  /** Whether the call that ran last has completed a delivery. */
+  get hasCompleted(): boolean {
+    return this.steps.length > this.#stepsBefore && 'claim' in this.steps[this.#stepsBefore];
+  }
+
   complete(completion: Completion): void {
-    if ('claim' in (this.steps[this.#stepsBefore] ?? {}))
-      throw badArgument('a transaction can complete only one delivery');
+    if (this.hasCompleted) throw badArgument('a transaction can complete only one delivery');
     this.isPremature ||= this.steps.includes(completion);
     this.steps.splice(this.#stepsBefore, 0, completion);
     this.bytes += 3 * (OPERATION_BYTES + completion.claim.path.length);

@@ -196,6 +196,7 @@ export class MapPlanner implements Planner<MapCall, void> {
       const footprint = call.key === undefined ? new Footprint() : undefined;
       const hasFenceEnded = call.fence !== undefined && attempt.steps.some((step) => step === call.fence);
       call.answer = attempt.run(call.write.body, footprint);
+      if (attempt.hasCompleted) call.check = undefined;
       const isNext = !call.isOver && (footprint === undefined || this.#assignLane(round, call, footprint, included));
       if (isNext && !hasFenceEnded && !attempt.isPremature) {
         attempt.keepCall(call);

@@ -17,16 +17,22 @@ const HEALTHY = 60_000;
 export function restarting(work: Work, source: object, path: string, clock: Clock): Work {
   return async (item, term) => {
     for (let failures = 0; !term.signal.aborted; ) {
-      const [began, failed] = [clock.now(), new LightSignal()];
-      const [ending, loss] = [term.signal, term.lost].map((signal) => anySignal([signal, failed.signal]));
-      const fence = fenceOfCall(term);
+      const [began, fence] = [clock.now(), fenceOfCall(term)];
+      const [ending, loss] = [new LightSignal(), new LightSignal()];
+      const ties = [anySignal([term.signal], ending), anySignal([term.lost], loss)];
       try {
-        return await work(item, { token: fence.token, signal: ending.signal, lost: loss.signal });
+        return await work(item, {
+          token: fence.token,
+          signal: ending.native,
+          get lost(): AbortSignal {
+            return loss.native;
+          },
+        });
       } catch (error) {
         if (term.signal.aborted) return;
-        failed.abort(error);
+        for (const signal of [ending, loss]) signal.abort(error);
         fence.end();
-        for (const { unsubscribe } of [ending, loss]) unsubscribe();
+        for (const { unsubscribe } of ties) unsubscribe();
         failures = clock.now() - began < HEALTHY ? failures + 1 : 1;
         const delay = exponential(failures);
         warnOfException(source, path, 'job', `the work on ${show(item)} failed, and restarts in ${delay} ms`, error);

@@ -19,7 +19,7 @@ import { countWrite, registerFence } from '../runtime/fence.ts';
 import { lostJobError, runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
-import { acceptJob, overdueSignal } from '../runtime/shutdown.ts';
+import { acceptJob, delayShutdown, overdueSignal } from '../runtime/shutdown.ts';
 import type { Claim } from './claim.ts';
 import { QUEUE_USAGES } from './usages.ts';
 
@@ -107,6 +107,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       unseen: [{ session: context.session, count: 0 }],
       isOver: () => this.#isOver || this.#hasFailed || claim.isLost,
       isLost: () => this.#hasFailed || (lost.aborted && !this.#isOver && this.#ending === undefined),
+      isOfJob: () => true,
       ended: this.#ended.signal,
       drain: internalsOf(context.session).drain,
       // The transaction reports its own error. It can still meet a conflict, so the delivery lasts until its outcome.
@@ -134,12 +135,12 @@ export class ElementDelivery<T> implements Delivery<T> {
       this.#interruption = overdue?.reason;
       this.#doubt.abort(overdue?.reason);
     });
-    const finished = acceptJob(session);
+    const delays = [delayShutdown(session), acceptJob(session)];
     const end = (): void => {
       stopListening();
       stopWaiting();
       for (const signal of [this.#doubt, this.#ended]) signal.abortWith(() => lost.reason);
-      finished();
+      for (const finished of delays) finished();
     };
     if (lost.aborted) end();
     else lost.addEventListener('abort', end, { once: true });

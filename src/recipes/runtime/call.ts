@@ -1,5 +1,5 @@
-import type { WaitOptions } from '../../api/kept-session.ts';
 import { Wait, type WaitSubject } from '../../client/kept/wait.ts';
+import { fenceOf, type WriteOptions } from './fence.ts';
 import { currentCheck } from './job.ts';
 import { acceptWrite } from './shutdown.ts';
 
@@ -12,14 +12,14 @@ export interface CallSubject extends WaitSubject {
 /** Runs `work` with the signal and timeout of a wait. A write must call `check` again before each retry. */
 export async function withWaitOptions<T>(
   subject: CallSubject,
-  options: WaitOptions | undefined,
+  options: WriteOptions | undefined,
   work: (wait: Wait, check?: () => void) => Promise<T>,
 ): Promise<T> {
   const wait = new Wait(subject, options);
   let finished: (() => void) | undefined;
   try {
     if (subject.isWrite) finished = acceptWrite(subject.source!);
-    const check = subject.isWrite ? currentCheck() : undefined;
+    const check = subject.isWrite ? currentCheck(fenceOf(options?.fence, subject.path)) : undefined;
     check?.();
     return await work(wait, check);
   } catch (error) {

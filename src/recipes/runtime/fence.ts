@@ -37,6 +37,8 @@ export interface Fence {
   isOver(): boolean;
   /** Whether it has ended, or its work has timed out, before its holder ended it. */
   isLost(): boolean;
+  /** Whether it is a job, or is tied to one. */
+  isOfJob(): boolean;
   /** Aborted once the hold has ended for good. */
   readonly ended: AbortSignal;
   /** That of the node whose shutdown waits for the hold. */
@@ -93,6 +95,7 @@ export function fenceOfCall(term: { readonly token: Long }, limit?: AbortSignal)
     token: fencingToken(term.token),
     isOver: () => over.aborted || outer.isOver(),
     isLost: () => limit?.aborted || outer.isLost(),
+    isOfJob: () => true,
     ended: over.signal,
     end: (): void => {
       over.abort('the call has ended');

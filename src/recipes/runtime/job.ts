@@ -1,10 +1,11 @@
-import { ZabError } from '../../base/model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import { orElse, withCauses } from '../../base/util/exceptions.ts';
 import { jobs, type Payer } from '../../client/session/announcements.ts';
 import { type Drain, ShutdownError } from '../../client/session/drain.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { until } from '../../io/async/waits.ts';
+import { errorAt } from './errors.ts';
 import type { Fence } from './fence.ts';
 
 /*
@@ -40,13 +41,12 @@ interface JobTerms extends Pick<Owner, 'gaveUp' | 'payer'> {
 /** The job that has made the current call. It might have ended. */
 export const currentJob = (): Owner | undefined => jobs.storage.getStore() as Owner | undefined;
 
-/** The {@link Owner.check} for a write that is started now. */
-export const currentCheck = (): Owner['check'] => (jobs.running === 0 ? undefined : currentJob()?.check);
+/** The check for a write that starts now. One that names its job needs none, and can be in the context of another. */
+export const currentCheck = (fence: Fence | undefined): Owner['check'] =>
+  jobs.running === 0 || fence?.isOfJob() ? undefined : currentJob()?.check;
 
-export function lostJobError({ paths: [path] }: Fence): ZabError {
-  const what = 'the job has timed out or lost its claim, so its write was not applied';
-  return new ZabError('ENDED_HOLD', `ENDED_HOLD ${path}: ${what}`, 'not-done', path);
-}
+export const lostJobError = ({ paths: [path] }: Fence): ZabError =>
+  errorAt('ENDED_HOLD', path, 'the job has timed out or lost its claim, so its write was not applied', 'not-done');
 
 /** Calls `job`, and settles as it does. Rejects with the reason of `limit` if that is aborted first. */
 export async function runJob<T>({ session, fence, limit, gaveUp, payer }: JobTerms, job: () => T): Promise<Awaited<T>> {

@@ -13,7 +13,7 @@ export const isShuttingDown = (source: object): boolean => shutdownSignal(source
 /** Makes a shutdown keep the session open until the returned function is called, or until it times out. */
 export const delayShutdown = (source: object): (() => void) => internalsOf(source).drain?.enter() ?? (() => {});
 
-/** Like {@link delayShutdown}, for a job. */
+/** Extends that delay to the time for jobs, until the returned function is called. */
 export const acceptJob = (source: object): (() => void) => internalsOf(source).drain?.enterJob() ?? (() => {});
 
 /** Like {@link delayShutdown}, for a write. Throws NODE_STOPPED if the shutdown is past its jobs. */

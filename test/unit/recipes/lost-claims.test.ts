@@ -1,4 +1,5 @@
 import { AsyncResource } from 'node:async_hooks';
+import PQueue from 'p-queue';
 import { describe, expect, it } from 'vitest';
 import {
   Barrier,
@@ -139,6 +140,35 @@ describe('beside a job that has timed out', () => {
     queue.on('failed', () => status.set('order', 'timed out'));
     await bed.sim.advance(1000);
     expect(await stored()).toBe('timed out');
+  });
+
+  it.each<[string, Handler]>([
+    ['tx.done', (status, job) => status.transaction((tx) => [tx.set('order', 'paid'), tx.done(job)])],
+    ['its fence', (status, job) => status.set('order', 'paid', { fence: job })],
+    ['the fence of a barrier', (_, job) => new Barrier(node().session, '/status/order').set({ fence: job })],
+    [
+      'a tied lock',
+      (status, job) =>
+        new Lock(node().session, '/lock').run((fence) => status.set('order', 'paid', { fence }), { fence: job }),
+    ],
+  ])('another job that a limiter runs in its context writes if it is named by %s', async (_, write) => {
+    const limiter = new PQueue({ concurrency: 1 });
+    const { status, queue } = await start(() => limiter.add(() => pause(1000)).then(() => pause(5000)), {
+      timeout: 500,
+    });
+    await run(queue.put('healthy'));
+    const healthy = queue.run((job) =>
+      limiter.add(async () => [await outcomeOf(status.set('other', '')), await outcomeOf(write(status, job) as never)]),
+    );
+    expect(await run(healthy)).toEqual(['ENDED_HOLD', 'applied']);
+    expect(await stored()).toBeDefined();
+  });
+
+  it('its write is refused even under a lock that it has acquired since', async () => {
+    const late: Handler = (status) =>
+      new Lock(node().session, '/lock').run((fence) => status.set('order', 'late', { fence }));
+    const { result } = await start((status, job) => pause(1000).then(() => late(status, job)), { timeout: 500 });
+    expect([await run(outcomeOf(result)), await stored()]).toEqual(['ENDED_HOLD', undefined]);
   });
 
   it('a write that would share its transaction is applied', async () => {

@@ -293,7 +293,7 @@ const needsAdvance = (call: WriteCall | undefined, error: unknown): boolean =>
 /** Rejects a call whose job or fence is known to have ended. */
 function mayWrite(call: WriteCall, session: Session): boolean {
   try {
-    call.check?.();
+    if (!call.write.canComplete) call.check?.();
     if (call.fence !== undefined) checkFence(call.fence, session);
     return true;
   } catch (error) {

@@ -24,6 +24,8 @@ export interface CallTerms {
   readonly isBlind?: boolean;
   /** Whether the call needs a transaction of its own. */
   readonly isAlone?: boolean;
+  /** Whether its function can name its job, by completing it. The call is then checked only after that has run. */
+  readonly canComplete?: boolean;
   /** The size of its data, if that is known. */
   readonly bytes?: number;
   /** Set if a shutdown need not wait for the call, or already waits for its caller. */
@@ -36,7 +38,7 @@ export interface CallTerms {
 export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable {
   readonly result: Promise<unknown>;
   readonly fence: Fence | undefined;
-  readonly check: CallTerms['check'];
+  check: CallTerms['check'];
   /** The path of the claim of the job that makes the call, and whether the leader is told of that. */
   readonly payer: string | undefined;
   isAnnounced = false;
@@ -72,7 +74,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     const { usage = ANY_WAIT, path, source } = subject;
     const checked = options === undefined ? undefined : checkOptions(usage, options, path, source);
     this.fence = checked && fenceIn(checked, source, path);
-    this.check = write.isBackground ? write.check : currentCheck();
+    this.check = write.isBackground ? write.check : currentCheck(this.fence);
     this.payer = write.isBackground ? undefined : (this.fence?.payer ?? currentPayer()?.path);
     this.key = write.key;
     this.isAlone = write.isAlone === true;
