@@ -130,7 +130,7 @@ export class ZnodeHold implements Hold {
     const isUncertain = this.#wasLost === undefined && mightHaveExpired(this.#session);
     this.#wasLost ??= this.#isLost();
     this.#hasEndedCleanly ||= !this.#doubt.aborted;
-    const isClean = this.#hasEndedCleanly && !this.#wasLost && !this.#hasFailed;
+    const isClean = (this.#hasEndedCleanly || this.#tie?.isOver() === true) && !this.#wasLost && !this.#hasFailed;
     this.#end(() => goneError(this.#path, 'released'));
     const isSettled = isClean && [this.#unseen, ...(this.#tie?.unseen ?? [])].every(({ count }) => count === 0);
     try {

@@ -1,6 +1,15 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { Session } from 'zab-ensemble';
-import { Barrier, Lock, MultiLock, Queue, SharedMap, text, type WriteOptions } from 'zab-ensemble/recipes';
+import {
+  Barrier,
+  type Delivery,
+  Lock,
+  MultiLock,
+  Queue,
+  SharedMap,
+  text,
+  type WriteOptions,
+} from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import { sleep } from '../../../src/io/async/waits.ts';
 
@@ -77,6 +86,21 @@ it.each([
     .catch(() => {});
   await sim.until(() => next !== undefined);
   expect(await sim.run(next!)).toBeDefined();
+});
+
+it('a hold whose work has completed its job is handed over without a round trip', async () => {
+  const { sim, follower, session, seats } = await contended();
+  const [jobs, lock] = [new Queue(session, '/sales', { codec: text }), new Lock(session, '/row')];
+  let [next, completedAt]: [Promise<unknown>?, number?] = [];
+  const sell = async (job: Delivery<string>) => {
+    next = lock.run(() => [sim.now, sim.node(follower).tree.exists('/seats/7D') !== undefined]);
+    await sleep(sim.clock, 100);
+    await seats.transaction((tx) => [tx.set('7D', 'Ada'), tx.done(job)]);
+    completedAt = sim.now;
+  };
+  await sim.run(jobs.put('sale'));
+  await sim.run(jobs.run((job) => lock.run(() => sell(job), { fence: job })));
+  expect(await sim.run(next!)).toEqual([completedAt, true]);
 });
 
 it('a hold whose writes have resolved or were refused is handed over without a round trip', async () => {
