@@ -33,9 +33,7 @@ export class Owners {
     const kind = ownerKind(words[OWNER], words[OWNER + 1]);
     if (kind !== OwnerKind.session) return this.#disposableOf(kind)?.add(slot);
     const session = longAt(words, OWNER);
-    const owned = this.#ephemerals.get(session);
-    if (owned !== undefined) owned.add(slot);
-    else this.#ephemerals.set(session, new Set([slot]));
+    if (this.#ephemerals.get(session)?.add(slot) === undefined) this.#ephemerals.set(session, new Set([slot]));
   }
 
   remove(table: ZnodeTable, slot: number): void {

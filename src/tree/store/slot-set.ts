@@ -1,4 +1,7 @@
-/** A bit set of slots. A `Set` stalls the process while it grows, and is limited to 16.7 million entries. */
+/**
+ * Not part of the public API. A bit set of slots. A `Set` stalls while it grows, and holds only 16.7 million entries.
+ * @internal
+ */
 export class SlotSet {
   #words = new Int32Array(0);
   #size = 0;
