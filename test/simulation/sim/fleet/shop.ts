@@ -1,4 +1,4 @@
-import type { EnsembleNode } from 'zab-ensemble';
+import type { EnsembleNode, Session } from 'zab-ensemble';
 import { int, Lock, Queue, Schedule, SharedMap } from 'zab-ensemble/recipes';
 import { type Program, Violation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
@@ -89,11 +89,18 @@ export class Shop {
       this.#once('NoLostUpdate', this.#results, await update);
       this.#progress.add(`an update at ${server}`);
     };
+    let holder: Session | undefined;
     const hold = async ({ token }): Promise<void> => {
+      holder = node.session.current;
       this.#once('OneHolderPerToken', this.#tokens, String(token));
       this.#progress.add(`the lock at ${server}`);
       await sleep(chance.below(1000));
     };
+    // Nothing deletes the lock's znode, so only the end or the suspension of its session explains a lost hold.
+    const locked = (): Promise<unknown> =>
+      lock
+        .run(hold)
+        .catch((error) => (error.code === 'ENDED_HOLD' && holder?.state !== 'connected') || Promise.reject(error));
     const order = async (job = ++this.#jobs): Promise<void> => {
       await queue.put(job, { timeout: TIMEOUT });
       this.#accepted.push(job);
@@ -104,9 +111,7 @@ export class Shop {
     };
     const report = ({ due }) => this.clocksJump || this.#once('OneRunPerTime', this.#times, due.getTime());
     await Promise.all(
-      [sell, () => lock.run(hold), order, () => queue.work(work, { attempts: 100 }), () => schedule.run(report)].map(
-        repeat,
-      ),
+      [sell, locked, order, () => queue.work(work, { attempts: 100 }), () => schedule.run(report)].map(repeat),
     );
   }
 
