@@ -171,18 +171,22 @@ describe('beside a job that has timed out', () => {
     expect([await run(outcomeOf(result)), await stored()]).toEqual(['ENDED_HOLD', undefined]);
   });
 
-  it('a write that would share its transaction is applied', async () => {
+  it.each<[string, (map: SharedMap<string>, key: string, value: string) => Promise<unknown>]>([
+    ['set', (map, key, value) => map.set(key, value)],
+    ['transaction', (map, key, value) => map.transaction((tx) => tx.set(key, value))],
+  ])('a %s that would share its transaction is applied', async (_, store) => {
     let write!: () => Promise<unknown>;
     const { status } = await start(
       (own) => {
-        write = AsyncResource.bind(() => own.set('late', 'late'));
+        write = AsyncResource.bind(() => store(own, 'late', 'late'));
         return pause(5000);
       },
       { timeout: 500 },
     );
     await bed.sim.advance(1000);
-    const outcomes = Promise.all([write(), status.set('order', 'paid')].map(outcomeOf));
+    const outcomes = Promise.all([write(), store(status, 'order', 'paid')].map(outcomeOf));
     expect(await run(outcomes)).toEqual(['ENDED_HOLD', 'applied']);
+    expect([...status]).toEqual([['order', 'paid']]);
   });
 });
 

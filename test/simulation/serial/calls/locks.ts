@@ -99,7 +99,9 @@ export async function inJob(caller: Caller): Promise<void> {
   const limit = new AbortController();
   if (chance.chance(0.5)) void caller.pause().then(() => limit.abort('the job has timed out'));
   let writing: Promise<unknown> | undefined;
-  await job.perform(() => (writing = replace(caller, value, fence, job)), limit.signal).catch(() => {});
+  await job
+    .perform(() => (writing = replace(caller, value, fence, job)), limit.signal)
+    .catch((error) => limit.signal.aborted || Promise.reject(error));
   await Promise.all([release(caller, hold, fence), writing]);
   await reveal(caller, value);
 }
