@@ -125,7 +125,7 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    * Shuts down gracefully: lets the running jobs of recipes on in-process sessions finish, aborts their other holds and
    * waits for them, closes those sessions, hands over leadership and stops.
    *
-   * By default it takes up to 5 s, or 26 s while jobs are running. With a `timeout` in ms it resolves within that, also
+   * By default it takes up to 5 s, or about 26 s with running jobs. With a `timeout` in ms it resolves within that, also
    * without a quorum or if a job ignores its signal. The last quarter is reserved for closing and stopping, but at most
    * one second unless there are hundreds of jobs. Further calls join the first one.
    */

@@ -14,9 +14,9 @@ import type { Sessions } from './sessions/sessions.ts';
 const USAGE: Usage = { call: 'shutdown', takes: WAIT_OPTIONS, checks: 'wait' };
 /** The timeout without the option, in ms. Running jobs extend it. */
 const DEFAULT_TIMEOUT = 5000;
-/** How long jobs can then run, in ms. It fits into the 30 s that Kubernetes and ECS allow by default. */
+/** How long jobs can then run, in ms. It fits into the 30 s that Kubernetes allows by default. */
 const JOBS_TIMEOUT = 25_000;
-/** The time for the locks and loops that end with the last job, in ms. */
+/** The time for the steps that follow the last job, whether that ran here or at another instance, in ms. */
 const AFTER_JOBS = 1000;
 /** The time that is reserved for the steps after the recipes, in ms: the larger of these, up to a quarter of all. */
 const RESERVE = 1000;
