@@ -30,7 +30,7 @@ export class MapStore extends Store {
   }
 
   static async open(node: EnsembleNode, path = '/sessions'): Promise<MapStore> {
-    return new MapStore(await SharedMap.open(node, path, { codec: json<SessionData>() }));
+    return new MapStore(await SharedMap.open(node, path, { codec: json((stored) => stored as SessionData) }));
   }
 
   get(id: string, done: Done<SessionData>): void {

@@ -44,5 +44,5 @@ export interface ReconfigureOptions extends CallOptions {
    * Makes the reconfiguration a compare-and-set: it rejects with BAD_VERSION unless the configuration has this version.
    * By default, the change is applied to the current version and retried after a concurrent reconfiguration.
    */
-  readonly version?: LongInput | undefined;
+  readonly version?: LongInput;
 }

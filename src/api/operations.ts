@@ -59,11 +59,11 @@ export interface CallOptions {
 export interface VersionOptions extends CallOptions {
   /**
    * Makes the write a compare-and-set: it rejects with BAD_VERSION unless the znode has this `version` (for `setAcl`,
-   * this `aversion`). -1 matches any version.
+   * this `aversion`). -1 matches any version. A `version` that is present but undefined is refused.
    *
    * @default -1
    */
-  readonly version?: number | undefined;
+  readonly version?: number;
 }
 
 /** Options of `exists`, `getData` and `getChildren`. */
@@ -78,9 +78,9 @@ export interface ReadOptions extends CallOptions {
  */
 export type MultiOperation =
   | ({ readonly type: 'create'; readonly path: string; readonly data?: DataInput | undefined } & CreateOptions)
-  | { readonly type: 'delete'; readonly path: string; readonly version?: number | undefined }
-  | { readonly type: 'setData'; readonly path: string; readonly data: DataInput; readonly version?: number | undefined }
-  | { readonly type: 'check'; readonly path: string; readonly version?: number | undefined };
+  | { readonly type: 'delete'; readonly path: string; readonly version?: number }
+  | { readonly type: 'setData'; readonly path: string; readonly data: DataInput; readonly version?: number }
+  | { readonly type: 'check'; readonly path: string; readonly version?: number };
 
 /**
  * The result of one operation of a {@link Session.multi}. For a create, `path` includes the sequence number, and

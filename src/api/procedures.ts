@@ -21,7 +21,7 @@ export type ProcedureTree = Pick<
  * error even if the procedure catches it. Missing parents are created without data, with the caller's default ACL.
  */
 export interface Transaction extends ProcedureTree {
-  /** Replaces the data of a znode, or creates it and its missing parents. `options` apply only if it is created. */
+  /** Replaces the data of a znode, or creates it and its missing parents. Throws if it exists without the `options`. */
   set(path: string, data: DataInput, options?: CreateOptions): { created: boolean };
   /** Creates a znode and its missing parents, and returns its path with any sequence number. Throws NODE_EXISTS. */
   create(path: string, data?: DataInput, options?: CreateOptions): { path: string };
@@ -74,38 +74,33 @@ export interface ProcedureResult<Result = unknown> {
 }
 
 /**
- * The type of a `T` after a JSON round trip. A `Date` becomes a string, a `Uint8Array` or a `Map` becomes a plain
- * object, methods are dropped, and a `bigint` cannot be sent. `Omitted` replaces what JSON leaves out, such as
- * `undefined`: in an array it is `null`.
+ * The type of a `T` after a JSON round trip. A `Date` becomes a string, and methods are dropped. What JSON would lose,
+ * such as a `bigint`, a `Uint8Array` or a `Map`, is refused and becomes `never`.
  */
-export type JsonOf<T, Omitted = undefined> = unknown extends T
+export type JsonOf<T> = unknown extends T
   ? T
   : T extends string | number | boolean | null
     ? T
-    : T extends bigint
+    : T extends bigint | ArrayBufferView | ArrayBuffer | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | RegExp
       ? never
       : // biome-ignore lint/suspicious/noConfusingVoidType: `void` also covers `undefined`
         T extends void | symbol | ((...args: never) => unknown)
-        ? Omitted
+        ? undefined
         : T extends Record<'toJSON', (...args: never) => infer Replacement>
-          ? JsonOf<Replacement, Omitted>
-          : T extends Uint8Array
-            ? Record<string, number> | { type: 'Buffer'; data: number[] }
-            : T extends ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | RegExp | ArrayBuffer
-              ? Record<string, never>
-              : T extends readonly (infer Element)[]
-                ? Element[] extends T
-                  ? T extends unknown[]
-                    ? JsonOf<Element, null>[]
-                    : readonly JsonOf<Element, null>[]
-                  : { [Index in keyof T]: JsonOf<T[Index], null> }
-                : {
-                    [Key in keyof T as Key extends symbol
-                      ? never
-                      : T[Key] extends (...args: never) => unknown
-                        ? never
-                        : Key]: JsonOf<T[Key]>;
-                  };
+          ? JsonOf<Replacement>
+          : T extends readonly (infer Element)[]
+            ? Element[] extends T
+              ? T extends unknown[]
+                ? JsonOf<Element>[]
+                : readonly JsonOf<Element>[]
+              : { [Index in keyof T]: JsonOf<T[Index]> }
+            : {
+                [Key in keyof T as Key extends symbol
+                  ? never
+                  : T[Key] extends (...args: never) => unknown
+                    ? never
+                    : Key]: JsonOf<T[Key]>;
+              };
 
 /**
  * The signature of {@link Session.call}. If `Procedures` is the type of a `procedures` object, it accepts only its

@@ -144,10 +144,11 @@ export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, 
   delete(path: string, options?: VersionOptions): Promise<void>;
   /**
    * Replaces the data of a znode, or creates it and its missing parents as {@link createPath} does. The change is
-   * atomic, and concurrent calls all succeed. `mode` (which cannot be sequential), `ttl` and `acl` apply only if the
-   * znode is created. Requires WRITE permission on the znode, or CREATE permission on the parent if it is missing.
+   * atomic, and concurrent calls all succeed. Requires WRITE permission on the znode, or CREATE permission on the parent
+   * if it is missing.
    *
-   * An existing ephemeral znode keeps its owner. To take one over, use the recipe `Registration`.
+   * With a `mode` (which cannot be sequential), a `ttl` or an `acl`, it first reads an existing znode, and rejects with
+   * NODE_EXISTS if that has others or is the ephemeral znode of another session. The recipe `Registration` takes one over.
    *
    * Later calls of the session wait until it has settled. Consecutive sets that wait can share one transaction.
    */

@@ -4,9 +4,7 @@ import { MemoryAccount } from '../base/util/memory-account.ts';
 import { checkedCopy, warnIneffective } from '../base/validation/rules.ts';
 import { connectSession } from '../client/remote/connect.ts';
 import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/remote/options.ts';
-import { checkOptions } from '../client/session/call-options.ts';
 import { warnerOf } from '../client/session/logging.ts';
-import { USAGES } from '../client/session/usages.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
@@ -42,7 +40,6 @@ export async function connect<Procedures = any>(
   servers: string,
   options: ConnectOptions = {},
 ): Promise<Session<Procedures>> {
-  checkOptions(USAGES.connect, options);
   const warn = warnerOf(options);
   const checked = checkedCopy(options ?? {}, CONNECT_RULES, warn);
   if (checked.secret !== undefined && checked.tls !== undefined) throw secretWithTls();

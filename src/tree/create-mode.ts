@@ -1,5 +1,4 @@
 import { OWNER, OwnerKind, ownerKind, ttlOf } from './store/row.ts';
-import type { ZnodeTable } from './store/znode-table.ts';
 
 /*
  * A Stat does not show whether a znode is a container or has a TTL. A client can ask our servers by reading this path
@@ -8,11 +7,13 @@ import type { ZnodeTable } from './store/znode-table.ts';
 export const MODE_PATH = '/zookeeper/create-mode';
 
 /** The mode and the TTL with which a znode was created. Only its name shows whether it was sequential. */
-export function modeOf(
-  table: ZnodeTable,
-  slot: number,
-): { mode: 'persistent' | 'ephemeral' | 'container' | 'persistentTtl'; ttl?: number } {
-  const words = table.words(slot);
+export interface ZnodeMode {
+  readonly mode: 'persistent' | 'ephemeral' | 'container' | 'persistentTtl';
+  readonly ttl?: number;
+}
+
+/** `words` is the znode's row. */
+export function modeOf(words: Int32Array): ZnodeMode {
   switch (ownerKind(words[OWNER], words[OWNER + 1])) {
     case OwnerKind.session:
       return { mode: 'ephemeral' };

@@ -1,5 +1,6 @@
 import type { Acl, Stat } from '../base/model/records.ts';
 import { copyOfAcl } from './acl.ts';
+import { modeOf, type ZnodeMode } from './create-mode.ts';
 import type { Outstanding, PendingZnode } from './outstanding.ts';
 import { inner } from './paths.ts';
 import { statOf } from './store/row.ts';
@@ -30,6 +31,12 @@ export class PendingTree {
     if (change !== undefined) return change.exists ? this.#out.acl(change) : undefined;
     const slot = this.#tree.table.find(inner(path));
     return slot === 0 ? undefined : this.#tree.aclOf(slot);
+  }
+
+  /** The mode of a znode that exists. */
+  modeOf(path: string): ZnodeMode {
+    const { table } = this.#tree;
+    return modeOf(this.#out.changeOf(inner(path))?.words ?? table.words(table.find(inner(path))));
   }
 
   getData(path: string): ZnodeData | undefined {

@@ -3,6 +3,9 @@
  * than on its length: a megabyte of brackets costs a hundred times as much as one long string.
  */
 
+/** How deeply the values of recipes and procedures can nest. Recursive code, such as a schema, must still read them. */
+export const MAX_JSON_DEPTH = 1000;
+
 /** Limits on the shape of a JSON text. */
 export interface JsonLimits {
   /** The levels of nested lists and objects. */

@@ -171,7 +171,7 @@ export const COMMANDS = {
     values: 'v',
     words: [1, 1],
     run: async ({ session }, args) => {
-      await session.delete(args.words[0], { version: args.number('v') });
+      await session.delete(args.words[0], { version: args.number('v') ?? -1 });
       return DONE;
     },
   },
@@ -273,7 +273,7 @@ export const COMMANDS = {
       if (all.length + add.length + remove.length === 0) throw new UsageError('no change specified');
       const version = parseZxidHex(args.text('v') ?? '');
       const change: MembersChange = all.length > 0 ? { servers: all.map(serverOf) } : { add, remove };
-      const members = await session.reconfigure(change, { version });
+      const members = await session.reconfigure(change, version && { version });
       const znode = await session.getData('/zookeeper/config');
       return { lines: ['Committed new configuration:', znode.text(), ...withStat(args, znode.stat)], value: members };
     },
@@ -304,7 +304,7 @@ export const COMMANDS = {
     run: async (context, args) => {
       const [path, word] = args.words;
       if (args.has('file') === (word !== undefined)) throw args.usageError();
-      const version = args.number('v');
+      const version = args.number('v') ?? -1;
       const stat = await context.session.setData(path, await dataOf(args, word, context), { version });
       return { lines: withStat(args, stat), value: stat };
     },
@@ -318,10 +318,10 @@ export const COMMANDS = {
       const [path, text] = args.words;
       const acl = readAcl(text);
       if (args.has('R')) {
-        await setAclOfTree(session, path, acl, args.number('v'), (done) => output.progress.update(done));
+        await setAclOfTree(session, path, acl, args.number('v') ?? -1, (done) => output.progress.update(done));
         return DONE;
       }
-      const stat = await session.setAcl(path, acl, { version: args.number('v') });
+      const stat = await session.setAcl(path, acl, { version: args.number('v') ?? -1 });
       return { lines: withStat(args, stat), value: stat };
     },
   },

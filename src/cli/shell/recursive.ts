@@ -62,7 +62,7 @@ export async function setAclOfTree(
   session: Calls,
   root: string,
   acl: readonly Acl[],
-  version: number | undefined,
+  version: number,
   report: Report,
 ): Promise<void> {
   const rejections: unknown[] = [];

@@ -55,7 +55,7 @@ function operationCount(change: Change): number {
 function commit(session: Session, batch: readonly MultiOperation[]): Promise<unknown> {
   const [only] = batch;
   if (batch.length === 1 && only.type === 'setData')
-    return session.setData(only.path, only.data, { version: only.version });
+    return session.setData(only.path, only.data, { version: only.version ?? -1 });
   if (batch.length === 1 && only.type === 'create')
     return session.create(only.path, only.data, { mode: only.mode, ttl: only.ttl, acl: only.acl });
   return session.multi(batch);

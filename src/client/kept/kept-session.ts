@@ -11,7 +11,7 @@ import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
 import { badArgument } from '../session/arguments.ts';
-import { ANY_OBJECT, checkOptions } from '../session/call-options.ts';
+import { checkOptions } from '../session/call-options.ts';
 import { Drain, ShutdownError } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors, listenerErrorsOf } from '../session/listeners.ts';
@@ -51,9 +51,9 @@ export function keepSession<Procedures = any>(
 ): KeptSession<Procedures> {
   if (typeof open !== 'function')
     throw badArgument(`keepSession takes a function that opens a session, not ${show(open)}`);
-  checkOptions({ call: 'keepSession', takes: ['backoff', 'clock'] }, options);
-  checkOptions({ call: 'The backoff of keepSession', takes: ['min', 'max'] }, options?.backoff);
-  return new SessionLoop(open, checkOptions(ANY_OBJECT, options));
+  const checked = checkOptions({ call: 'keepSession', takes: ['backoff', 'clock'] }, options);
+  checkOptions({ call: 'The backoff of keepSession', takes: ['min', 'max'] }, checked.backoff);
+  return new SessionLoop(open, checked);
 }
 
 /** What the kept session of a node shares with that node. */
@@ -123,7 +123,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   }
 
   async ready(options?: WaitOptions): Promise<Session> {
-    const { signal } = checkOptions(PLAIN_WAIT, options, undefined, this);
+    const { signal } = checkOptions(PLAIN_WAIT, options);
     return (!signal?.aborted && this.#usable) || this.#next(options);
   }
 

@@ -1,7 +1,7 @@
 import type { WaitOptions } from '../../api/kept-session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { checkOptions, WAIT_OPTIONS, type WaitUsage } from '../session/call-options.ts';
+import { checkOptions, type Usage, WAIT_OPTIONS } from '../session/call-options.ts';
 import { Deadline, timeoutMessage } from '../session/deadline.ts';
 import { internalsOf } from '../session/internals.ts';
 
@@ -15,11 +15,11 @@ export interface WaitSubject {
   readonly cause?: () => unknown;
   /** Ends the wait like the caller's signal: the shutdown, for a wait that would start new work. */
   readonly interrupt?: AbortSignal;
-  /** The call and its options, for the warning about others. @default a call that takes only those of a wait */
-  readonly usage?: WaitUsage;
+  /** The options of the call, if it takes others than those of a wait. */
+  readonly usage?: Usage;
 }
 
-export const PLAIN_WAIT: WaitUsage = { call: 'A call of a recipe', takes: WAIT_OPTIONS, checks: 'wait' };
+export const PLAIN_WAIT: Usage = { call: 'A call of a recipe', takes: WAIT_OPTIONS };
 
 export function timeoutError({ source, path, cause: causeOf }: WaitSubject, timeout: number): ZabError {
   const cause = (source && internalsOf(source).unavailableReason?.()) ?? causeOf?.();
@@ -39,7 +39,8 @@ export function explainAbort(error: unknown, reason: unknown): unknown {
 export class Wait extends Deadline {
   constructor(subject: WaitSubject, options?: WaitOptions) {
     const { clock, path, interrupt, usage = PLAIN_WAIT } = subject;
-    const { signal, timeout = Number.POSITIVE_INFINITY } = checkOptions(usage, options, path, subject.source);
+    const { signal } = checkOptions(usage, options, path);
+    const timeout = options?.timeout ?? Number.POSITIVE_INFINITY;
     super(clock, timeout, () => timeoutError(subject, timeout), signal, interrupt);
     this.start();
   }

@@ -3,10 +3,8 @@ import { type Outcome, TlsError, ZabError } from '../../base/model/errors.ts';
 import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { Timer } from '../../io/async/timer.ts';
-import { checkOptions } from '../session/call-options.ts';
 import { abortError } from '../session/calls.ts';
 import { fail } from '../session/settling.ts';
-import { USAGES } from '../session/usages.ts';
 import { type ConnectOptions, resolveConnectOptions } from './options.ts';
 import { RemoteSession } from './remote-session.ts';
 
@@ -16,7 +14,6 @@ import { RemoteSession } from './remote-session.ts';
  */
 export function connectSession(servers: string, options: ConnectOptions, account?: MemoryAccount): Promise<Session> {
   return new Promise((resolve, reject) => {
-    checkOptions(USAGES.connect, options);
     const resolved = resolveConnectOptions(servers, options);
     const { signal } = options;
     if (signal?.aborted) throw abortError(signal, undefined, 'not-done');

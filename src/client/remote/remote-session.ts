@@ -9,15 +9,17 @@ import { decodeWatcherEvent, type ReplyHeader, readChildrenAndStat, readStat } f
 import { Xid } from '../../io/wire/client-requests.ts';
 import type { JuteReader } from '../../io/wire/jute.ts';
 import type { Logger } from '../../seams/logger.ts';
-import { CONFIG_PATH, EMBARGO_PATH, outer } from '../../tree/paths.ts';
+import { MODE_PATH, type ZnodeMode } from '../../tree/create-mode.ts';
+import { CONFIG_PATH, EMBARGO_PATH, inner, outer } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { checkedList, checkedPath, checkedPrefix, pathError } from '../session/arguments.ts';
+import { checkedPath, checkedPrefix, pathError } from '../session/arguments.ts';
 import { BaseSession, DETACHED, type EndReason, TAKEN_OVER } from '../session/base-session.ts';
 import { checkOptions, type Usage } from '../session/call-options.ts';
 import { Call, CallKind, type CallKindCode, nextCxid, overloaded } from '../session/calls.ts';
 import { INTERNALS } from '../session/internals.ts';
 import { logListenerErrors } from '../session/listeners.ts';
 import { clientAddresses, membersIn } from '../session/members.ts';
+import { readOperations } from '../session/operations.ts';
 import { USAGES } from '../session/usages.ts';
 import { WatchOwner } from '../session/watch-owner.ts';
 import { Chroot, type ClientRequest } from './chroot.ts';
@@ -228,10 +230,19 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.#read(USAGES.getAcl, path, options, request, replies.acl);
   }
 
+  async readMode(path: string, options: CallOptions): Promise<ZnodeMode> {
+    const request = (): ClientRequest => ({
+      op: Op.getData,
+      path: MODE_PATH + inner(this.#serverPath(path)),
+      watch: false,
+    });
+    return JSON.parse((await this.#read<ZnodeData>(USAGES.set, path, options, request, replies.data)).text());
+  }
+
   multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]> {
     try {
       checkOptions(USAGES.multiRead, options);
-      const parts = checkedList('multiRead', operations).map(({ type, path }) => ({
+      const parts = readOperations(operations).map(({ type, path }) => ({
         type,
         path,
         error: pathError(path),

@@ -23,6 +23,7 @@ import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
+import type { ZnodeMode } from '../../tree/create-mode.ts';
 import { CONFIG_PATH, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { announced, currentPayer } from './announcements.ts';
@@ -49,11 +50,12 @@ import {
 } from './operations.ts';
 import { procedureRequest } from './procedures.ts';
 import { ReadyCalls } from './ready.ts';
+import { markWrites } from './repeatable.ts';
 import { setOperation, setRequest } from './set.ts';
 import { SetQueue } from './set-queue.ts';
 import { createPath, deleteTree } from './subtrees.ts';
 import { INSPECT, sessionSummary } from './summary.ts';
-import { USAGES } from './usages.ts';
+import { SESSION_WRITES, USAGES } from './usages.ts';
 import { type WatchOwner, watchOf } from './watch-owner.ts';
 
 /*
@@ -143,6 +145,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       retainsCalls: options.transparentFailover,
       logger: options.logger,
       lease: this.lease,
+      catchUps: new Set(),
       contact: options.contact,
       account: options.account,
       isStopped: options.isStopped,
@@ -235,7 +238,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
     return this.#store(CallKind.create, path, options, () =>
-      createRequest(path, data, options, Op.create2, this.#options.defaultAcl),
+      createRequest(path, data, checkOptions(USAGES.create, options, path), Op.create2, this.#options.defaultAcl),
     );
   }
 
@@ -244,7 +247,9 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   delete(path: string, options?: VersionOptions): Promise<void> {
-    return this.write(CallKind.delete, path, options, () => deleteRequest(path, options));
+    return this.write(CallKind.delete, path, options, () =>
+      deleteRequest(path, checkOptions(USAGES.delete, options, path)),
+    );
   }
 
   deleteTree(path: string, options?: CallOptions): Promise<void> {
@@ -254,7 +259,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   set(path: string, data: DataInput, options?: CreateOptions & CallOptions): Promise<{ created: boolean }> {
     try {
       const { defaultAcl } = this.#options;
-      const request = setRequest(path, data, options, defaultAcl);
+      const request = setRequest(path, data, checkOptions(USAGES.set, options, path), defaultAcl);
       const parentBytes = sizeBound({ ...request, data: null, acl: defaultAcl });
       const bytes = sizeBound(request) + parentsOf(path).length * parentBytes;
       return this.#asJob(() => this.sets.add(path, this.signalOf(options), bytes, setOperation(path, data, options)));
@@ -270,7 +275,9 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected releaseWaiting(_call: Call): void {}
 
   setData(path: string, data: DataInput, options?: VersionOptions): Promise<Stat> {
-    return this.#store(CallKind.setData, path, options, () => setDataRequest(path, data, options));
+    return this.#store(CallKind.setData, path, options, () =>
+      setDataRequest(path, data, checkOptions(USAGES.setData, options, path)),
+    );
   }
 
   setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat> {
@@ -342,6 +349,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   abstract getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }>;
   abstract multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]>;
   abstract whoAmI(options?: CallOptions): Promise<Id[]>;
+  abstract readMode(path: string, options: CallOptions): Promise<ZnodeMode>;
 
   addAuth(scheme: string, credential: string | Uint8Array, options?: CallOptions): Promise<void> {
     return this.#inSteps(options, (steps) => {
@@ -399,8 +407,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   // ---- closing ----
 
   close(options?: CallOptions): Promise<void> {
-    checkOptions(USAGES.close, options);
     return this.#inSteps(options, (steps) => {
+      checkOptions(USAGES.close, steps);
       const isFirst = this.#queuedEnds === 0;
       const closing = this.#end(() => this.startClose());
       // If the close is queued behind a `set`, tell the recipes now that the session is closing.
@@ -410,13 +418,11 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   detach(options?: CallOptions): Promise<void> {
-    checkOptions(USAGES.detach, options);
-    return this.#inSteps(options, (steps) =>
-      untilAborted(
-        this.#end(() => this.startDetach()),
-        this.signalOf(steps),
-      ),
-    );
+    return this.#inSteps(options, (steps) => {
+      const signal = this.signalOf(checkOptions(USAGES.detach, steps));
+      const detaching = this.#end(() => this.startDetach());
+      return untilAborted(detaching, signal);
+    });
   }
 
   /** Starts to end the session after the earlier sets, unless it is already ending by then. */
@@ -463,3 +469,4 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   /** Why the session is suspended, for the errors of recipes. */
   protected abstract suspensionReason(): string;
 }
+markWrites(BaseSession.prototype, ...SESSION_WRITES);

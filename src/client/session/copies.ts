@@ -27,7 +27,7 @@ export function copyOfOperation(operation: MultiOperation): MultiOperation {
     type,
     path,
     data: copyOfData(data),
-    version,
+    ...(version !== undefined && { version }),
     mode,
     ttl,
     acl: Array.isArray(acl) ? acl.map(copyOfEntry) : acl,

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { EnsembleNode } from '../../api/node.ts';
 import type { Watcher } from '../../api/watches.ts';
 import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -44,6 +45,8 @@ export interface SessionInternals {
   readonly processName?: string;
   /** Undefined for a kept session that has had no session of this library yet. */
   readonly logger?: Logger;
+  /** Each resolves when a map that this session keeps current shows all that the session has been told. */
+  readonly catchUps: Set<(signal: AbortSignal) => Promise<void>>;
   /** Admits the requests that `call` makes before it returns up to twice the limits on calls in flight. */
   withReserve<T>(call: () => T): T;
   /**
@@ -58,6 +61,11 @@ export interface SessionInternals {
   /** Why calls cannot be served now; undefined if no reason is known. */
   unavailableReason(): unknown;
 }
+
+/** The key under which `node.session` has its node. It is not in the internals, so that a simulation can wrap it. */
+export const OWN_NODE: unique symbol = Symbol.for('zab-ensemble.own-node');
+
+export const nodeOf = (session: object): EnsembleNode | undefined => Reflect.get(session, OWN_NODE);
 
 /** The key under which a simulated clock learns of the holds of its process. */
 export const HOLD_OBSERVER: unique symbol = Symbol.for('zab-ensemble.hold-observer');

@@ -108,10 +108,9 @@ export class LocalTree extends TreeView implements TreeReader {
   }
 
   reached(wanted: LongInput, options?: CallOptions): Promise<void> {
-    checkOptions(USAGES.reached, options);
     if (this.#stopped !== null) return Promise.reject(this.#stopped());
     return new Promise((resolve, reject) => {
-      const signal = signalOf(options, this.#clock);
+      const signal = signalOf(checkOptions(USAGES.reached, options), this.#clock);
       if (signal?.aborted) return reject(abortError(signal, undefined, 'not-done'));
       const zxid = checkedLong('the zxid', wanted);
       if (compareZxid(this.lastZxid, zxid) >= 0) return resolve();

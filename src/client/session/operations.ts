@@ -4,6 +4,7 @@ import type {
   CreateOptions,
   DataInput,
   MultiOperation,
+  ReadOperation,
   VersionOptions,
 } from '../../api/operations.ts';
 import { CreateFlag, isSequential, Op } from '../../base/model/codes.ts';
@@ -24,7 +25,7 @@ import { OPEN_ACL } from '../../tree/acl.ts';
 import { MAX_TTL } from '../../tree/store/row.ts';
 import { badArgument, checkedList, checkedString, checkedTarget, tooLarge } from './arguments.ts';
 import { checkOptions } from './call-options.ts';
-import { USAGES } from './usages.ts';
+import { OPERATIONS, USAGES } from './usages.ts';
 
 /*
  * Converts the arguments of the public API to requests. Values that no server would accept are rejected here with
@@ -83,8 +84,6 @@ export function createRequest(
   plainOp: typeof Op.create | typeof Op.create2,
   defaultAcl: readonly Acl[],
 ): CreateRequest {
-  checkOptions(USAGES.create, options, path);
-  checkOptions(USAGES.modeOfCreate, options, path);
   const mode = options?.mode ?? 'persistent';
   const flags = FLAGS[mode];
   if (flags === undefined)
@@ -107,12 +106,10 @@ export function createRequest(
 }
 
 export function deleteRequest(path: string, options: VersionOptions | undefined): DeleteRequest {
-  checkOptions(USAGES.delete, options, path);
   return { op: Op.delete, path: detached(checkedTarget(path)), version: checkedVersion(options, path) };
 }
 
 export function setDataRequest(path: string, data: DataInput, options: VersionOptions | undefined): SetDataRequest {
-  checkOptions(USAGES.setData, options, path);
   return {
     op: Op.setData,
     path: detached(checkedTarget(path)),
@@ -142,7 +139,9 @@ export function multiOps(
 
 function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp {
   const { type, path } = operation;
-  checkOptions(type === 'create' ? USAGES.createInMulti : USAGES.otherInMulti, operation);
+  const usage = OPERATIONS.get(type);
+  if (usage === undefined) throw badArgument(`unknown operation ${show(type)} in a multi`);
+  checkOptions(usage, operation, path);
   switch (type) {
     case 'create':
       return createRequest(path, operation.data, operation, Op.create, defaultAcl);
@@ -152,10 +151,15 @@ function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp
       return setDataRequest(path, operation.data, operation);
     case 'check':
       return { op: Op.check, path: detached(checkedTarget(path)), version: checkedVersion(operation, path) };
-    default:
-      throw badArgument(`unknown operation ${show(type)} in a multi`);
   }
 }
+
+export const readOperations = (operations: readonly ReadOperation[]): ReadOperation[] =>
+  checkedList('multiRead', operations).map((operation) => {
+    if (operation.type !== 'getData' && operation.type !== 'getChildren')
+      throw badArgument(`unknown operation ${show(operation.type)} in a multiRead`);
+    return checkOptions(USAGES.readInMulti, operation);
+  });
 
 export function syncRequest(path: string, options: CallOptions | undefined): SyncRequest {
   checkOptions(USAGES.sync, options, path);

@@ -7,6 +7,8 @@ import type { Acl, MultiRequest } from '../../base/model/records.ts';
 import { frozenZxid } from '../../base/model/zxid.ts';
 import { brand } from '../../base/util/brand.ts';
 import { octetsFromText } from '../../base/util/bytes.ts';
+import { messageOf } from '../../base/util/exceptions.ts';
+import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
 import { OPEN_ACL } from '../../tree/acl.ts';
 import { callRequest, isResponsePath, parseResponse } from '../../tree/procedure-call.ts';
@@ -62,15 +64,11 @@ export function procedureRequest(
 }
 
 function jsonOf(name: string, args: unknown): string {
-  let json: string | undefined;
   try {
-    json = JSON.stringify(args);
+    return losslessJson(args);
   } catch (error) {
-    throw badArgument(`the arguments of procedure ${name} cannot be serialised as JSON: ${(error as Error).message}`);
+    throw badArgument(`the argument of procedure ${name} cannot be sent: ${messageOf(error)}`);
   }
-  if (json === undefined)
-    throw badArgument(`the arguments of procedure ${name} cannot be serialised as JSON: they are ${show(args)}`);
-  return json;
 }
 
 /** The result of a call that became a transaction, or its error. */

@@ -1,9 +1,19 @@
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { detached } from '../../base/util/detached.ts';
+import { parentsOf } from '../../tree/paths.ts';
 import type { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
-import { existingPaths, multiOfSets, type SetOperation, type SetSteps, setOne } from './set.ts';
+import {
+  existingPaths,
+  mismatchOf,
+  multiOfSets,
+  SESSION_STEPS,
+  type SetOperation,
+  type SetSteps,
+  setOne,
+} from './set.ts';
+import { namesAttributes } from './set-attributes.ts';
 
 /** The most sets in one transaction, and its size in bytes. Every server accepts a request of that size. */
 const MAX_BATCH_SETS = 100;
@@ -72,17 +82,15 @@ export class SetQueue {
   /** Whether the session's next call comes from this queue. */
   #isOwnCall = false;
 
-  constructor(session: Session, settler: CallSettler, limits: CallLimits) {
+  constructor(session: Session & SetSteps, settler: CallSettler, limits: CallLimits) {
     this.#session = session;
     this.#settler = settler;
     this.#limits = limits;
-    this.#steps = {
-      create: (...args) => this.#pass(() => session.create(...args)),
-      setData: (...args) => this.#pass(() => session.setData(...args)),
-      multi: (...args) => this.#pass(() => session.multi(...args)),
-      exists: (...args) => this.#pass(() => session.exists(...args)),
-      getChildren: (...args) => this.#pass(() => session.getChildren(...args)),
-    };
+    const steps = [...SESSION_STEPS, 'readMode' as const].map((name) => [
+      name,
+      (...args: unknown[]) => this.#pass(() => Reflect.apply(session[name], session, args)),
+    ]);
+    this.#steps = Object.fromEntries(steps);
   }
 
   /** Whether a new call must go through {@link add}. The session asks once for each call. */
@@ -173,17 +181,19 @@ export class SetQueue {
     if (calls.length > 1) await this.#tryBatch(calls);
     for (const call of calls) {
       if (call.settled) continue;
-      const work = setOne(this.#steps, setOf(call), call.signal).then((created) => ({ created }));
+      const work = setOne(this.#steps, this.#session.id, setOf(call), call.signal).then((created) => ({ created }));
       await this.#delegate(call, work);
     }
   }
 
   /** Leaves the sets unsettled if the transaction certainly was not applied, so that each gets its own error. */
   async #tryBatch(all: readonly QueuedCall[]): Promise<void> {
+    const sets = all.map(setOf);
     for (let attempt = 0; attempt < MAX_BATCH_ATTEMPTS; attempt++) {
       let calls: readonly QueuedCall[] = [];
       try {
-        const existing = await existingPaths(this.#steps, all.map(setOf));
+        const existing = await existingPaths(this.#steps, sets);
+        if (sets.some(namesAttributes) && !(await this.#findAttributes(sets, existing))) return;
         // A request that waited for a leader would be sent even if some of its sets were aborted in the meantime.
         if (this.#session.state !== 'connected') return;
         calls = all.filter((call) => !call.settled);
@@ -202,6 +212,18 @@ export class SetQueue {
         if (code !== 'NO_NODE' && code !== 'NODE_EXISTS') return;
       }
     }
+  }
+
+  /** Whether every set will find the attributes that it names, or create its znode with them. */
+  async #findAttributes(sets: readonly SetOperation[], existing: ReadonlySet<string>): Promise<boolean> {
+    const created = new Set<string>();
+    const found = sets.map(async (set) => {
+      const isCreated = created.has(set.path);
+      for (const path of [...parentsOf(set.path), set.path]) created.add(path);
+      if (!namesAttributes(set)) return true;
+      return existing.has(set.path) ? !(await mismatchOf(this.#steps, this.#session.id, set)) : !isCreated;
+    });
+    return (await Promise.all(found)).every(Boolean);
   }
 }
 

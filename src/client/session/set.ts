@@ -1,15 +1,16 @@
-import type { CreateOptions, DataInput, MultiOperation, VersionOptions } from '../../api/operations.ts';
+import type Long from 'long';
+import type { CallOptions, CreateOptions, DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { isSequential, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Acl, CreateRequest } from '../../base/model/records.ts';
+import type { ZnodeMode } from '../../tree/create-mode.ts';
 import { parentsOf } from '../../tree/paths.ts';
 import { badArgument } from './arguments.ts';
-import { checkOptions } from './call-options.ts';
 import { copyOfOperation } from './copies.ts';
 import { createRequest } from './operations.ts';
+import { attributeError, namesAttributes } from './set-attributes.ts';
 import { createPath, exists } from './subtrees.ts';
-import { USAGES } from './usages.ts';
 
 /*
  * Create-or-set. ZooKeeper has no such request, so it takes several, of which exactly one succeeds. `SetQueue` keeps
@@ -17,7 +18,21 @@ import { USAGES } from './usages.ts';
  */
 
 /** The calls that the steps of a `set` use. */
-export type SetSteps = Pick<Session, 'create' | 'setData' | 'multi' | 'exists' | 'getChildren'>;
+export interface SetSteps extends Pick<Session, (typeof SESSION_STEPS)[number]> {
+  /** Reads the {@link ZnodeMode} of a znode. Rejects with NO_NODE on Apache ZooKeeper. */
+  readMode(path: string, options: CallOptions): Promise<ZnodeMode>;
+}
+
+export const SESSION_STEPS = [
+  'create',
+  'setData',
+  'multi',
+  'exists',
+  'getChildren',
+  'getAcl',
+  'whoAmI',
+  'sync',
+] as const;
 
 /** A `set`, as the operation that creates its znode. */
 export type SetOperation = Extract<MultiOperation, { type: 'create' }>;
@@ -29,11 +44,8 @@ export function setRequest(
   options: CreateOptions | undefined,
   defaultAcl: readonly Acl[],
 ): CreateRequest {
-  checkOptions(USAGES.set, options, path);
   const request = createRequest(path, data, options, Op.create, defaultAcl);
   if (isSequential(request.flags)) throw badArgument('set cannot create a sequential znode: use create', path);
-  if ((options as VersionOptions | undefined)?.version !== undefined)
-    throw badArgument('set takes no version: for a compare-and-set use setData(path, data, { version: 3 })', path);
   return request;
 }
 
@@ -43,11 +55,39 @@ export function setOperation(path: string, data: DataInput, options: CreateOptio
   return copyOfOperation({ type: 'create', path, data, mode, ttl, acl }) as SetOperation;
 }
 
+/** The error for a set whose znode lacks the attributes that it names. Rejects with NO_NODE if there is no znode. */
+export async function mismatchOf(
+  steps: SetSteps,
+  session: Long,
+  set: SetOperation,
+  signal?: AbortSignal,
+): Promise<ZabError | undefined> {
+  const { acl, stat } = await steps.getAcl(set.path, { signal });
+  const owner = stat.ephemeralOwner;
+  const shown: ZnodeMode = { mode: owner.isZero() ? 'persistent' : 'ephemeral' };
+  const orShown = (error: ZabError): ZnodeMode | Promise<never> =>
+    error.code === 'NO_NODE' ? shown : Promise.reject(error);
+  const mode = set.mode && owner.isZero() ? await steps.readMode(set.path, { signal }).catch(orShown) : shown;
+  const identities = set.acl?.some(({ scheme }) => scheme === 'auth') ? await steps.whoAmI({ signal }) : [];
+  return attributeError(set.path, set, { ...mode, acl, owner }, { session, identities });
+}
+
 /** Resolves to whether the znode was created. */
-export async function setOne(steps: SetSteps, set: SetOperation, signal: AbortSignal | undefined): Promise<boolean> {
+export async function setOne(
+  steps: SetSteps,
+  session: Long,
+  set: SetOperation,
+  signal?: AbortSignal,
+): Promise<boolean> {
   const { path, data = null, mode, ttl, acl } = set;
   for (;;) {
     try {
+      if (namesAttributes(set) && (await mismatchOf(steps, session, set, signal))) {
+        // The session's server might still show a znode that has been deleted or replaced.
+        await steps.sync(path, { signal });
+        const error = await mismatchOf(steps, session, set, signal);
+        if (error !== undefined) throw error;
+      }
       await steps.setData(path, data, { signal });
       return false;
     } catch (error) {

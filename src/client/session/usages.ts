@@ -9,30 +9,49 @@ const ADVICE = Object.freeze({ fence: 'only the writes of recipes take it' });
 
 /** `example` starts with the name of the call. */
 function request(example: string, ...own: string[]): Usage {
-  const call = example.slice(0, example.indexOf('('));
-  return { call, takes: [...own, ...WAIT_OPTIONS], advice: ADVICE, checks: 'request', example };
+  return { call: example.slice(0, example.indexOf('(')), takes: [...own, ...WAIT_OPTIONS], advice: ADVICE, example };
 }
 
-const read = (call: string): Usage => ({
-  ...request(`${call}(path, { watch: listener })`, 'watch'),
-  foreign: { own: 'watch', names: ['watcher'] },
-});
+const read = (call: string): Usage => request(`${call}(path, { watch: listener })`, 'watch');
 
-const CREATE = "create(path, data, { mode: 'ephemeral' })";
+const operation = (type: string, example: string, ...own: string[]): [string, Usage] => [
+  type,
+  { call: `The operation ${type}`, takes: ['type', 'path', ...own], example: `{ type: '${type}', path, ${example} }` },
+];
+
+export const SESSION_WRITES = [
+  'create',
+  'createPath',
+  'delete',
+  'deleteTree',
+  'set',
+  'setData',
+  'setAcl',
+  'multi',
+  'call',
+] as const;
+
+export const CREATE_OPTIONS: readonly string[] = Object.freeze(['mode', 'acl', 'ttl']);
+
+/** The fields of the operations of a multi, by their type. */
+export const OPERATIONS: ReadonlyMap<string, Usage> = new Map([
+  operation('create', "data, mode: 'ephemeral'", 'data', ...CREATE_OPTIONS),
+  operation('delete', 'version: 3', 'version'),
+  operation('setData', 'data, version: 3', 'data', 'version'),
+  operation('check', 'version: 3', 'version'),
+]);
 
 export const USAGES = Object.freeze({
-  create: request(CREATE, 'mode', 'acl', 'ttl'),
-  modeOfCreate: {
-    foreign: { own: 'mode', names: ['ephemeral', 'sequence', 'sequential', 'container', 'flags'] },
-    example: CREATE,
+  create: request("create(path, data, { mode: 'ephemeral' })", ...CREATE_OPTIONS),
+  set: {
+    ...request("set(path, data, { mode: 'ephemeral' })", ...CREATE_OPTIONS),
+    advice: { ...ADVICE, version: 'for a compare-and-set use setData(path, data, { version: 3 })' },
   },
   delete: request('delete(path, { version: 3 })', 'version'),
   deleteTree: request('deleteTree(path, { signal })'),
   setData: request('setData(path, data, { version: 3 })', 'version'),
   setAcl: request('setAcl(path, acl, { version: 3 })', 'version'),
   multi: request('multi(operations, { signal })'),
-  createInMulti: { call: 'An operation of a multi', takes: ['type', 'path', 'data', 'mode', 'acl', 'ttl'] },
-  otherInMulti: { call: 'An operation of a multi', takes: ['type', 'path', 'data', 'version'] },
   call: request('call(procedure, args, { signal })'),
   exists: read('exists'),
   getData: read('getData'),
@@ -41,6 +60,7 @@ export const USAGES = Object.freeze({
   getEphemerals: request('getEphemerals(prefix, { signal })'),
   getAcl: request('getAcl(path, { signal })'),
   multiRead: request('multiRead(operations, { signal })'),
+  readInMulti: { call: 'An operation of a multiRead', takes: ['type', 'path'] },
   sync: request('sync(path, { signal })'),
   ready: request('ready({ signal })'),
   addAuth: request('addAuth(scheme, credential, { signal })'),
@@ -55,8 +75,4 @@ export const USAGES = Object.freeze({
   reached: { call: 'reached', takes: WAIT_OPTIONS },
   nodeSync: { call: 'node.sync', takes: WAIT_OPTIONS },
   nodeLeave: { call: 'node.leave', takes: WAIT_OPTIONS },
-  // The usage of `create` warns for `set`, and the rules of a session's options for the other two.
-  set: { checks: 'request', example: 'set(path, data, { timeout: 1000 })' },
-  openSession: { checks: 'request', example: 'openSession({ timeout: 10_000 })' },
-  connect: { checks: 'request', example: "connect('host:2181', { timeout: 10_000 })" },
 } satisfies Record<string, Usage>);

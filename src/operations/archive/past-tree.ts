@@ -57,7 +57,7 @@ export class PastTree extends TreeView {
   getMode(path: string): Pick<CreateOptions, 'mode' | 'ttl'> | undefined {
     const { table } = this.#tree;
     const slot = table.find(inner(checkedPath(path)));
-    return slot === 0 ? undefined : modeOf(table, slot);
+    return slot === 0 ? undefined : modeOf(table.words(slot));
   }
 }
 

@@ -3,8 +3,8 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
-import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
-import { fencedMulti, type WriteOptions } from '../runtime/fence.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
+import { fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { ignoring, retried, synced } from '../runtime/retry.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
@@ -39,8 +39,8 @@ export class Barrier {
 
   /** Sets the barrier. Has no effect if it is already set. */
   async set(options: SetBarrierOptions = {}): Promise<void> {
-    const mode = checkOptions(ANY_WAIT, options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
-    const fence = this.#calls.fenceIn(options);
+    const mode = options?.ephemeral ? 'ephemeral' : 'persistent';
+    const fence = fenceOf(options?.fence, this.#path);
     const set = async (session: Session, signal: AbortSignal): Promise<void> => {
       const create = (): Promise<void> =>
         fencedMulti(session, fence, [{ type: 'create', path: this.#path, mode }], signal);
@@ -53,7 +53,7 @@ export class Barrier {
 
   /** Releases all waiting clients. Has no effect if the barrier is not set. */
   async remove(options?: WriteOptions): Promise<void> {
-    const fence = this.#calls.fenceIn(options);
+    const fence = fenceOf(options?.fence, this.#path);
     return this.#calls.write(options, async (session, signal) => {
       const remove = (): Promise<void> => fencedMulti(session, fence, [{ type: 'delete', path: this.#path }], signal);
       await unlessMissing(retried(session, signal, remove));
@@ -73,3 +73,4 @@ export class Barrier {
     return this.#calls.run(options, pass, () => first && 'the barrier is set');
   }
 }
+markWrites(Barrier.prototype, 'set', 'remove');

@@ -5,7 +5,7 @@ import { checkOptions } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { type CallSubject, withWaitOptions } from '../runtime/call.ts';
 import { admitted } from '../runtime/call-admission.ts';
-import { type Fence, fenceIn, WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
+import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { checkSession } from '../runtime/options.ts';
 
@@ -28,14 +28,10 @@ export class BarrierCalls {
 
   constructor(source: Session | KeptSession, path: string, options: BarrierOptions, takes = ['clock']) {
     checkSession(source);
-    const { clock } = checkOptions({ call: 'A barrier', takes, checks: 'object' }, options, undefined, source);
+    const { clock } = checkOptions({ call: 'A barrier', takes }, options);
     this.#source = source;
     this.#path = path;
     this.clock = clock ?? clockOf(source);
-  }
-
-  fenceIn(options: WriteOptions | undefined): Fence | undefined {
-    return fenceIn(options, this.#source, this.#path);
   }
 
   /** `cause` describes what the call is waiting for, for its timeout error. */
@@ -47,7 +43,7 @@ export class BarrierCalls {
   write<T>(options: WaitOptions | undefined, work: Work<T>, ...own: string[]): Promise<T> {
     return this.#run(options, work, {
       isWrite: true,
-      usage: { call: 'A write of a barrier', takes: [...own, ...WRITE_OPTIONS], checks: 'wait' },
+      usage: { call: 'A write of a barrier', takes: [...own, ...WRITE_OPTIONS] },
     });
   }
 

@@ -4,8 +4,8 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
-import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
-import { type Fence, fencedMulti, type WriteOptions } from '../runtime/fence.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
+import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { hasCode, isTransient, sentOnce } from '../runtime/retry.ts';
 import { watchStat } from '../runtime/watches/watched-state.ts';
@@ -57,10 +57,10 @@ export class CountdownLatch {
 
   /** Decrements the count and resolves to the remaining count. Has no effect at zero. */
   async countDown(options: CountOptions = {}): Promise<number> {
-    const { name } = checkOptions(ANY_WAIT, options, this.#path);
+    const { name } = options ?? {};
     if (name !== undefined) this.#markOf(checkedLength('a name', name));
     let mark: string | undefined;
-    const attempts: Attempts = { mayHaveCounted: false, fence: this.#calls.fenceIn(options) };
+    const attempts: Attempts = { mayHaveCounted: false, fence: fenceOf(options?.fence, this.#path) };
     const counting = this.#calls.write(
       options,
       (session, signal) => {
@@ -160,3 +160,4 @@ export class CountdownLatch {
     return { left: Number(left), version: znode.stat.version };
   }
 }
+markWrites(CountdownLatch.prototype, 'countDown');

@@ -3,9 +3,11 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
+import { PLAIN_WAIT } from '../../client/kept/wait.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
 import { ZnodeHold } from '../locks/hold.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { recipePath } from '../runtime/options.ts';
@@ -98,7 +100,7 @@ export class DoubleBarrier {
     const leaveIn = (current: Session, signal: AbortSignal): Promise<void> =>
       (gathering = new BarrierRound(current, this.#path)).leave(own, round, signal);
     const leave = async (options?: WaitOptions): Promise<void> => {
-      checkOptions(ANY_WAIT, options, this.#path);
+      checkOptions(PLAIN_WAIT, options, this.#path);
       leaving ??= this.#calls
         .run(options, leaveIn, () => gathering?.waitingFor)
         .catch((error: unknown) => {
@@ -110,3 +112,4 @@ export class DoubleBarrier {
     return { signal: hold.signal, lost: hold.lost, leave };
   }
 }
+markWrites(DoubleBarrier.prototype, 'enter', 'run');

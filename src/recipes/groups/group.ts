@@ -27,7 +27,7 @@ export class Group extends LiveList<Member> {
 
   constructor(source: Session | KeptSession, path: string, options: GroupOptions = {}) {
     const layout = memberLayoutOf(options.layout);
-    checkOptions({ call: 'Group', takes: ['layout', 'clock'] }, options, path, source);
+    checkOptions({ call: 'Group', takes: ['layout', 'clock'] }, options, path);
     super(source, path, options.clock);
     this.#source = source;
     this.#options = { layout: options.layout, clock: options.clock };

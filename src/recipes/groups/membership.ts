@@ -5,6 +5,7 @@ import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { childPath, uniqueId } from '../runtime/znodes/own-znode.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
@@ -28,7 +29,7 @@ export class Membership extends KeptZnode {
 
   constructor(source: Session | KeptSession, path: string, id: string, options: MembershipOptions = {}) {
     const { data, layout, clock = clockOf(source) } = options;
-    checkOptions({ call: 'Membership', takes: ['data', 'layout', 'clock'] }, options, path, source);
+    checkOptions({ call: 'Membership', takes: ['data', 'layout', 'clock'] }, options, path);
     const { nameOf, isIdData, hasContainers } = memberLayoutOf(layout);
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`);
     if (isIdData && data !== undefined) throw badArgument('option data is not supported in the layout kazoo');
@@ -48,3 +49,4 @@ export class Membership extends KeptZnode {
     return this.write(data ?? '', options);
   }
 }
+markWrites(Membership.prototype, 'update');

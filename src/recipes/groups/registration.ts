@@ -3,6 +3,7 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 
@@ -12,7 +13,7 @@ export class Registration extends KeptZnode {
 
   constructor(source: Session | KeptSession, path: string, data: DataInput = '', options: RegistrationOptions = {}) {
     checkedTarget(checkedLength('a path', path));
-    checkOptions({ call: 'Registration', takes: ['clock'] }, options, path, source);
+    checkOptions({ call: 'Registration', takes: ['clock'] }, options, path);
     super(source, () => path, data, options.clock, { path });
     this.path = path;
   }
@@ -25,3 +26,4 @@ export class Registration extends KeptZnode {
     return this.write(data, options);
   }
 }
+markWrites(Registration.prototype, 'update');

@@ -24,7 +24,7 @@ export class ServiceDiscovery<Payload = unknown> {
 
   constructor(source: Session | KeptSession, basePath: string, options: ServiceDiscoveryOptions = {}) {
     checkSession(source);
-    checkOptions({ call: 'ServiceDiscovery', takes: ['clock', 'random'] }, options, basePath, source);
+    checkOptions({ call: 'ServiceDiscovery', takes: ['clock', 'random'] }, options, basePath);
     this.#source = source;
     this.#basePath = recipePath(basePath);
     this.#options = { clock: options.clock, random: options.random };

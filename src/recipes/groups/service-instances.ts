@@ -41,7 +41,7 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     name: string,
     options: ServiceInstancesOptions<Payload> = {},
   ) {
-    checkOptions({ call: 'ServiceInstances', takes: ['choice', 'random', 'clock'] }, options, basePath, source);
+    checkOptions({ call: 'ServiceInstances', takes: ['choice', 'random', 'clock'] }, options, basePath);
     const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? randomOf(source));
     super(source, childPath(basePath, checkedName('name', name)), options.clock);
     this.name = name;

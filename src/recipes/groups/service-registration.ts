@@ -3,6 +3,7 @@ import type { Session } from '../../api/session.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { isRefusal } from '../runtime/retry.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -28,7 +29,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     options: RegistrationOptions = {},
   ) {
     const { clock = clockOf(source) } = options;
-    checkOptions({ call: 'ServiceRegistration', takes: ['clock'] }, options, basePath, source);
+    checkOptions({ call: 'ServiceRegistration', takes: ['clock'] }, options, basePath);
     const { name, id } = service;
     const path = checkedTarget(
       childPath(childPath(checkedLength('a path', basePath), checkedName('name', name)), checkedName('id', id)),
@@ -62,6 +63,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     }
   }
 }
+markWrites(ServiceRegistration.prototype, 'update');
 
 /** A deep copy of an instance that was encoded without an error. The next update stores it again. */
 const copyOf = <Payload>(instance: ServiceInstance<Payload>): ServiceInstance<Payload> =>

@@ -6,15 +6,18 @@ import { sessionOf } from '../../client/kept/kept-session.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { Wait, type WaitSubject } from '../../client/kept/wait.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import type { WaitUsage } from '../../client/session/call-options.ts';
+import type { Usage } from '../../client/session/call-options.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
 import { onAbort } from '../../io/async/abort.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { admitted } from '../runtime/call-admission.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { currentJob } from '../runtime/job.ts';
+import { mapsCaughtUp } from '../runtime/lease.ts';
 import { checkSession } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
@@ -23,11 +26,10 @@ import { type Held, type Hold, ZnodeHold } from './hold.ts';
 import type { Report } from './ticket.ts';
 import { Tie } from './tie.ts';
 
-const ACQUIRING: WaitUsage = {
+const ACQUIRING: Usage = {
   call: 'Acquiring',
   takes: WRITE_OPTIONS,
   advice: { ttl: 'a hold lasts until it is released' },
-  checks: 'wait',
 };
 
 /** The base class of locks and semaphores: something that clients wait for, hold and release. */
@@ -148,10 +150,14 @@ export abstract class Acquirable<H extends Held = Hold> {
   /** Retries if its znode was deleted, and in the next session of a `KeptSession`. */
   #enter(signal: AbortSignal, isBlocking: boolean, report: Report): Promise<H | undefined> {
     const enter = async (session: Session): Promise<H | undefined> => {
-      for (;;) {
+      for (let hold: H | undefined; ; ) {
         try {
-          return await this.enter(session, signal, isBlocking, report);
+          hold = await this.enter(session, signal, isBlocking, report);
+          const catchingUp = hold && mapsCaughtUp(session, signal);
+          if (catchingUp !== undefined) await catchingUp;
+          return hold;
         } catch (error) {
+          if (hold !== undefined) cleanUpInBackground(session, hold.release());
           if (!(error instanceof DeletedError)) throw error;
         }
       }
@@ -159,3 +165,4 @@ export abstract class Acquirable<H extends Held = Hold> {
     return inSession(this.source, signal, enter, true);
   }
 }
+markWrites(Acquirable.prototype, 'acquire', 'tryAcquire', 'run');

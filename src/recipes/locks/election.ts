@@ -6,7 +6,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { fenceIn, WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
+import { fenceOf, WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
 import { delayShutdown, isShuttingDown } from '../runtime/shutdown.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
@@ -15,8 +15,8 @@ import { LeaderObserver, type Leadership } from './leader-observer.ts';
 import { QueuedLock } from './lock.ts';
 import { type LockOptions, layoutOf, lockOptions } from './wait-queue.ts';
 
-const LEAD: Usage = { call: 'Election.lead', takes: WRITE_OPTIONS, checks: 'wait' };
-const OBSERVE: Usage = { call: 'Election.observe', takes: WAIT_OPTIONS, checks: 'wait' };
+const LEAD: Usage = { call: 'Election.lead', takes: WRITE_OPTIONS };
+const OBSERVE: Usage = { call: 'Election.observe', takes: WAIT_OPTIONS };
 
 /** Options of {@link Election}. */
 export interface ElectionOptions extends Omit<LockOptions, 'layout'> {
@@ -44,7 +44,7 @@ export class Election {
   readonly #clock: Clock;
 
   constructor(source: Session | KeptSession, path: string, options: ElectionOptions = {}) {
-    const { layout = 'curator', label, clock = clockOf(source) } = lockOptions(source, 'Election', options);
+    const { layout = 'curator', label, clock = clockOf(source) } = lockOptions('Election', options);
     const named = layout === 'curator-selector' ? 'curator' : layout;
     const kind = layout === 'curator' ? LATCH : layoutOf(named).lock;
     this.#lead = new QueuedLock(source, path, { label, clock, layout: named }, kind);
@@ -63,9 +63,9 @@ export class Election {
    * wait for the first term. With a `fence`, this rejects with ENDED_HOLD once the signal of that is aborted.
    */
   async lead<T>(work: (term: Term) => T | Promise<T>, options: WriteOptions = {}): Promise<T> {
-    const { signal, timeout } = checkOptions(LEAD, options, this.#path, this.#source);
+    const { signal, timeout, fence } = checkOptions(LEAD, options, this.#path);
     if (typeof work !== 'function') throw badArgument('the work must be a function');
-    const tied = fenceIn(options, this.#source, this.#path) && { fence: options.fence };
+    const tied = fenceOf(fence, this.#path) && { fence };
     for (let limit = timeout; ; ) {
       const hold = await this.#lead.acquire({ signal, timeout: limit, ...tied });
       const { token, lost } = hold;
@@ -102,6 +102,6 @@ export class Election {
    */
   observe(options?: WaitOptions): AsyncIterableIterator<Leadership> {
     const observer = new LeaderObserver(this.#source, this.#path, this.#mark, this.#clock);
-    return observer.states(checkOptions(OBSERVE, options, this.#path, this.#source));
+    return observer.states(checkOptions(OBSERVE, options, this.#path));
   }
 }

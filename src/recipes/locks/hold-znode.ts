@@ -2,14 +2,14 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import type { WaitUsage } from '../../client/session/call-options.ts';
+import type { Usage } from '../../client/session/call-options.ts';
 import { until } from '../../io/async/waits.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { refusal } from '../runtime/errors.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { confirming, mayHold } from '../runtime/lease.ts';
+import { confirming, mapsCaughtUp, mayHold } from '../runtime/lease.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { isEnding, isGoneAnyway, retried, sentOnce, synced } from '../runtime/retry.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
@@ -18,7 +18,7 @@ import { statAt } from '../runtime/znodes/reads.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 import { Tie } from './tie.ts';
 
-const HOLDING: WaitUsage = { call: 'holdZnode', takes: WRITE_OPTIONS, checks: 'wait' };
+const HOLDING: Usage = { call: 'holdZnode', takes: WRITE_OPTIONS };
 
 /**
  * Makes a {@link Hold} of an ephemeral znode that the session has created, for example in a procedure. Its `signal` is
@@ -55,6 +55,7 @@ async function hold(session: Session, path: string, signal: AbortSignal): Promis
   );
   for (;;) {
     const own = await ownZnode(session, path, signal);
+    await mapsCaughtUp(session, signal);
     await mayHold(session, signal);
     // The znode can have changed during that wait.
     if (!watchedZnode(session, path)?.stat.czxid.equals(own.czxid)) continue;

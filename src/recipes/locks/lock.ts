@@ -50,7 +50,7 @@ export class QueuedLock extends Acquirable {
  */
 export class Lock extends QueuedLock {
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
-    const checked = lockOptions(source, 'Lock', options);
+    const checked = lockOptions('Lock', options);
     super(source, path, checked, layoutOf(checked.layout).lock);
   }
 }
@@ -64,7 +64,7 @@ export class ReadWriteLock {
   readonly write: Acquirable;
 
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
-    const checked = lockOptions(source, 'ReadWriteLock', options);
+    const checked = lockOptions('ReadWriteLock', options);
     const { read, write } = layoutOf(checked.layout);
     this.read = new QueuedLock(source, path, checked, read, [read, write]);
     this.write = new QueuedLock(source, path, checked, write, [read, write]);

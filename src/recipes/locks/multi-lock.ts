@@ -2,7 +2,6 @@ import type Long from 'long';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { awaitCleanup } from '../../client/kept/cleanup.ts';
-import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
@@ -26,8 +25,8 @@ export class MultiLock extends Acquirable<MultiHold> {
   readonly #queues: readonly WaitQueue[];
 
   constructor(source: Session | KeptSession, paths: readonly string[], options: LockOptions = {}) {
-    super(source, checkOptions(ANY_OBJECT, options).clock, Array.isArray(paths) ? paths[0] : undefined);
-    const checked = lockOptions(source, 'MultiLock', options);
+    super(source, options?.clock, Array.isArray(paths) ? paths[0] : undefined);
+    const checked = lockOptions('MultiLock', options);
     if (!Array.isArray(paths) || paths.length === 0)
       throw refusal('BAD_ARGUMENTS', 'the paths must be a non-empty array');
     const sorted = [...paths].sort();

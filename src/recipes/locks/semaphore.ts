@@ -1,7 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { awaitCleanup } from '../../client/kept/cleanup.ts';
-import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
@@ -26,11 +25,11 @@ export class Semaphore extends Acquirable {
   readonly #pool: LeasePool;
 
   constructor(source: Session | KeptSession, path: string, limit: number, options: LockOptions = {}) {
-    super(source, checkOptions(ANY_OBJECT, options).clock, path);
+    super(source, options?.clock, path);
     if (!Number.isInteger(limit) || limit < 1) {
       throw refusal('BAD_ARGUMENTS', `the limit must be a positive integer, not ${String(limit)}`, path);
     }
-    const checked = lockOptions(source, 'Semaphore', options);
+    const checked = lockOptions('Semaphore', options);
     const queue = checked.layout === 'kazoo' ? `${recipePath(path)}-__lock__` : childPath(recipePath(path), 'locks');
     this.#limit = limit;
     this.#queue = new WaitQueue(queue, { ...checked, clock: this.clock }, layoutOf(checked.layout).lock);

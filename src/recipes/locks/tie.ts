@@ -7,7 +7,7 @@ import type { LightSignal } from '../../io/async/abort.ts';
 import { onAbort } from '../../io/async/abort.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
-import { type Fence, fenceIn, type WriteOptions } from '../runtime/fence.ts';
+import { type Fence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { currentJob, type Owner, onShutdown } from '../runtime/job.ts';
 import { warn } from '../runtime/warnings.ts';
 
@@ -25,7 +25,7 @@ export class Tie {
 
   /** Throws BAD_ARGUMENTS. */
   constructor(source: object, options: WriteOptions | undefined, path: string | undefined) {
-    const fence = fenceIn(options, source, path);
+    const fence = fenceOf(options?.fence, path);
     this.#source = source;
     this.#path = path;
     this.fence = fence;

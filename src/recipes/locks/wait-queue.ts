@@ -35,19 +35,14 @@ export interface LockOptions {
   readonly clock?: Clock | undefined;
 }
 
-const CONSTRUCTOR: Usage = {
+const CONSTRUCTOR: Omit<Usage, 'call'> = {
   takes: ['label', 'layout', 'clock'],
   advice: { timeout: 'pass it to each call' },
-  checks: 'object',
 };
 
 /** Validates the options of a constructor. */
-export function lockOptions<Options extends Omit<LockOptions, 'layout'>>(
-  source: object,
-  recipe: string,
-  options: Options,
-): Options {
-  return checkOptions({ call: recipe, ...CONSTRUCTOR }, options, undefined, source);
+export function lockOptions<Options extends Omit<LockOptions, 'layout'>>(recipe: string, options: Options): Options {
+  return checkOptions({ call: recipe, ...CONSTRUCTOR }, options);
 }
 
 /** The naming scheme of a layout. Throws BAD_ARGUMENTS for an unknown layout. */

@@ -10,7 +10,7 @@ import type { ZnodeWrite } from '../../tree/tree.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { nextSlice } from '../runtime/slices.ts';
 import type { Sighting, TimeEstimate } from '../runtime/time.ts';
-import { childPath } from '../runtime/znodes/own-znode.ts';
+import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { type Codec, isThenable, octetsDecoder, undecodable } from '../values/codecs.ts';
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
@@ -21,9 +21,9 @@ import { MapMemory } from './memory-guards.ts';
 /** The change of one key of a {@link SharedMap}. */
 export interface MapChange<T> {
   readonly key: string;
-  /** Undefined if the key was deleted, has expired or can no longer be decoded. */
+  /** Undefined if the key was deleted or has expired. */
   readonly value: T | undefined;
-  /** Undefined if the key had no value. */
+  /** The last value that could be read. Undefined if the key had none. */
   readonly previous: T | undefined;
 }
 
@@ -116,6 +116,8 @@ export class Contents<T> {
   /** Of all expiry znodes, including those that no longer apply. */
   readonly deadlines = new Deadlines((key) => this.expiries.get(key)!.deadline);
   readonly unreadable = new Map<string, ZabError>();
+  /** The last values of the keys that have become unreadable. The changes skip that state, and continue from these. */
+  readonly #lastValues = new Map<string, T | Binary<T> | undefined>();
   /** Of all entries, including those that cannot be decoded. A revision changes with its entry. */
   readonly revisions: ReadonlyMap<string, Revision> = this.#entries;
   /** The expiry znodes that have no entry. */
@@ -164,12 +166,25 @@ export class Contents<T> {
 
   has(key: string): boolean {
     const slot = isIndexed(key) ? this.#index[key] : this.#entries.get(key)?.slot;
-    return this.#hasWrappers ? this.#isLive(slot) : slot !== undefined;
+    return (this.#hasWrappers ? this.#isLive(slot) : slot !== undefined) || this.#isUnreadable(key);
   }
 
   get(key: string): T | undefined {
     const slot = isIndexed(key) ? this.#index[key] : this.#entries.get(key)?.slot;
-    return this.#hasWrappers ? this.#valueOf(slot) : (slot as T | undefined);
+    const value = this.#hasWrappers ? this.#valueOf(slot) : (slot as T | undefined);
+    if (value === undefined && this.#isUnreadable(key)) throw this.unreadable.get(key);
+    return value;
+  }
+
+  #isUnreadable(key: string): boolean {
+    return this.unreadable.size > 0 && this.unreadable.has(key) && !this.hasExpired(key);
+  }
+
+  /** Until the mirror reports the loss of a key that the session may no longer read, that key still has its value. */
+  #unreadableKeys(): string[] {
+    return [...this.unreadable.keys()].filter(
+      (key) => this.#entries.get(key)?.stored === undefined && !this.hasExpired(key),
+    );
   }
 
   #isLive(slot: Slot<T>): boolean {
@@ -183,17 +198,22 @@ export class Contents<T> {
     return this.#isLive(slot) ? readable<T | undefined>(slot.stored) : undefined;
   }
 
-  /** The value regardless of its deadline. */
-  storedValue(key: string): T | undefined {
-    return readable<T | undefined>(this.#entries.get(key)?.stored);
+  /** A value that the caller can change, regardless of its deadline. Only the codec can copy an instance of a class. */
+  copyOf(key: string): T | undefined {
+    const stored = this.#entries.get(key)?.stored;
+    if (stored === undefined && this.unreadable.has(key)) throw this.unreadable.get(key);
+    if (typeof stored !== 'object' || stored === null) return stored;
+    return this.#decode(this.#mirror.getData(this.#layout.entryOf(key))?.octets ?? ('' as Octets));
   }
 
   get size(): number {
-    return this.#valueCount - this.#expiring.expiredAt(this.time.now, (expiry) => this.time.graceOf(expiry));
+    const expired = this.#expiring.expiredAt(this.time.now, (expiry) => this.time.graceOf(expiry));
+    return this.#valueCount - expired + (this.unreadable.size === 0 ? 0 : this.#unreadableKeys().length);
   }
 
   *keys(): Generator<string, undefined> {
     for (const { key, slot } of this.#entries.values()) if (this.#isLive(slot)) yield key;
+    yield* this.#unreadableKeys();
   }
 
   *entries(): Generator<[string, T], undefined> {
@@ -201,6 +221,7 @@ export class Contents<T> {
       const value = this.#valueOf(slot);
       if (value !== undefined) yield [key, value];
     }
+    for (const key of this.#unreadableKeys()) throw this.unreadable.get(key);
   }
 
   /** Whether the deadline of a key has passed, although its entry still exists. */
@@ -266,6 +287,19 @@ export class Contents<T> {
     if (step === undefined) void Promise.resolve().then(this.apply);
     if (step === undefined || !zxidEquals(step.zxid, zxid)) this.#steps.push((step = { zxid, changes: [] }));
     step.changes.push({ path, write });
+  }
+
+  /** The names of the entries that the session may not read. */
+  *forbiddenNames(): Iterable<string> {
+    for (const { code, path } of this.unreadable.values()) if (code === 'NO_AUTH') yield split(path!)[1];
+  }
+
+  /** A znode does not exist. The mirror reports that itself, unless the session may not read it. */
+  missing(path: string): void {
+    if (this.unreadable.size === 0) return;
+    for (const key of path === this.#layout.path ? [...this.unreadable.keys()] : [this.#layout.entryAt(path)!])
+      if (this.unreadable.get(key)?.code === 'NO_AUTH' && this.unreadable.delete(key))
+        this.collect(this.#layout.entryOf(key), this.#mirror.lastZxid, undefined);
   }
 
   /** Returns the size of the znode's data. */
@@ -340,8 +374,12 @@ export class Contents<T> {
     }
     const { stored } = entry;
     this.#valueCount += Number(stored !== undefined) - Number(previous !== undefined);
-    if (listener?.wantsChanges() && (previous !== undefined || stored !== undefined)) {
-      const change = { key, value: readable<T | undefined>(stored), previous: readable<T | undefined>(previous) };
+    const wasSkipped = this.#lastValues.size > 0 && this.#lastValues.has(key);
+    const last = wasSkipped ? this.#lastValues.get(key) : previous;
+    if (stored === undefined && this.unreadable.has(key)) return void this.#lastValues.set(key, last);
+    if (wasSkipped) this.#lastValues.delete(key);
+    if (listener?.wantsChanges() && (wasSkipped || previous !== undefined || stored !== undefined)) {
+      const change = { key, value: readable<T | undefined>(stored), previous: readable<T | undefined>(last) };
       notices.push(() => listener.changed(change));
     }
   }

@@ -4,7 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { checkOptions } from '../../client/session/call-options.ts';
+import { unrepeated } from '../../client/session/repeatable.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
@@ -12,9 +12,7 @@ import { type Contents, isSame, type Revision, type Stamp } from './contents.ts'
 import type { CallDivision, KeyedCall } from './division.ts';
 import { addExpiry, addPut, type Put } from './entry-writes.ts';
 import type { Footprint } from './footprint.ts';
-import { immutable, readable } from './immutable.ts';
 import { checkKey, counterIndexOf, type MapLayout } from './layout.ts';
-import { MAP_USAGES } from './usages.ts';
 
 /** What the transactions of one map share. */
 export interface MapParts<T, Input> {
@@ -37,9 +35,8 @@ export const versionOf = (revision: Revision | undefined): string | undefined =>
 
 /** The data of the expiry znode for these options. Throws BAD_ARGUMENTS. */
 export function expiryOf(options: Lifetime | undefined, path: string): string | undefined {
-  if (options === undefined) return undefined;
-  const { ttl = Number.POSITIVE_INFINITY } = checkOptions(MAP_USAGES.lifetime, options, path);
-  if (ttl === Number.POSITIVE_INFINITY) return undefined;
+  const ttl = options?.ttl;
+  if (ttl === undefined || ttl === Number.POSITIVE_INFINITY) return undefined;
   if (!(typeof ttl === 'number' && ttl > 0))
     throw badArgument(`the ttl must be a positive number of ms, not ${show(ttl)}`, path);
   if (ttl > Number.MAX_SAFE_INTEGER)
@@ -119,7 +116,7 @@ export class Draft<T, Input> {
   readonly #now: number;
 
   constructor(parts: MapParts<T, Input>, journal: Journal) {
-    parts.contents.apply();
+    unrepeated(parts.contents.apply);
     this.parts = parts;
     this.#journal = journal;
     this.#now = parts.contents.time.now;
@@ -143,15 +140,13 @@ export class Draft<T, Input> {
     return this.#reads.length > 0 && incarnation !== undefined ? { czxid: incarnation, pzxid: zxid } : undefined;
   }
 
+  /** Each call returns a copy of its own. */
   get(key: string): T | undefined {
     const { contents, codec, layout } = this.parts;
     const put = this.#written(key);
     if (put === null) return undefined;
-    if (put !== undefined) return readable(immutable(decoded(codec, bytesOf(put.data), layout.entryOf(key))));
-    if (this.#read(key) === undefined) return undefined;
-    const error = contents.unreadable.get(key);
-    if (error) throw error;
-    return contents.storedValue(key);
+    if (put !== undefined) return decoded(codec, bytesOf(put.data), layout.entryOf(key));
+    return this.#read(key) === undefined && contents.revisions.has(key) ? undefined : contents.copyOf(key);
   }
 
   has(key: string): boolean {
@@ -253,7 +248,7 @@ export class Draft<T, Input> {
 
   #finishKey(division: CallDivision<KeyedCall>, use: KeyUse, put: Put | null | undefined): void {
     const { key, callers, revision } = use;
-    const version = use.isRead ? revision?.version : undefined;
+    const version = use.isRead && revision !== undefined ? revision.version : -1;
     const changes: MultiOperation[] = [];
     // A call can have read a write that a later one has undone, so that no operation is left of either.
     if (put !== undefined) division.unite(callers);

@@ -14,13 +14,7 @@ interface MapState {
 }
 
 /** Adds the operations that store a key. They fail if the map is wrong about which of its znodes exist. */
-export function addPut(
-  to: MultiOperation[],
-  map: MapState,
-  key: string,
-  { data, expiry }: Put,
-  version?: number,
-): void {
+export function addPut(to: MultiOperation[], map: MapState, key: string, { data, expiry }: Put, version = -1): void {
   const path = map.layout.entryOf(key);
   to.push(map.contents.revisions.has(key) ? { type: 'setData', path, data, version } : { type: 'create', path, data });
   addExpiry(to, map, key, expiry);
@@ -32,5 +26,5 @@ export function addExpiry(to: MultiOperation[], { layout, contents }: MapState, 
   if (data === undefined && !exists) return;
   const path = layout.expiryOf(key);
   if (data === undefined) to.push({ type: 'delete', path });
-  else to.push(exists ? { type: 'setData', path, data, version: undefined } : { type: 'create', path, data });
+  else to.push(exists ? { type: 'setData', path, data, version: -1 } : { type: 'create', path, data });
 }

@@ -1,3 +1,4 @@
+import { MAX_JSON_DEPTH } from '../../base/util/json.ts';
 import type { Size } from '../../base/util/memory-account.ts';
 
 /* All readers of a map share one decoded value, so none of them may be able to change it. */
@@ -14,6 +15,7 @@ const MUTATORS: readonly (readonly [type: new (...args: never[]) => object, meth
 interface Walk {
   readonly visited: Map<object, Copier | undefined>;
   readonly size: ValueSize;
+  depth: number;
 }
 
 interface ValueSize extends Size {
@@ -70,7 +72,7 @@ export function immutable<T>(value: T, size: ValueSize = { data: 0, objects: 0, 
     if (isObject) for (const name in value) count(value[name], size);
     return isObject ? Object.freeze(value) : value;
   }
-  const copier = freeze(value, { visited: new Map(), size });
+  const copier = freeze(value, { visited: new Map(), size, depth: 0 });
   return copier === undefined ? value : new Binary(copier as () => T);
 }
 
@@ -86,13 +88,16 @@ function freeze(value: unknown, walk: Walk): Copier | undefined {
   if (value instanceof DataView) return () => new DataView(value.buffer.slice(0), value.byteOffset, value.byteLength);
   // A Buffer's own `slice` does not copy.
   if (ArrayBuffer.isView(value)) return () => Uint8Array.prototype.slice.call(value);
-  if (!isData(value)) {
+  // Another codec or another client can nest more deeply than `json` would, which must not overflow the stack.
+  if (!isData(value) || walk.depth > MAX_JSON_DEPTH) {
     size.isOpaque = true;
     return undefined;
   }
   if (visited.has(value)) return visited.get(value);
   visited.set(value, undefined);
+  walk.depth++;
   const copier = value instanceof Map || value instanceof Set ? ofCollection(value, walk) : ofObject(value, walk);
+  walk.depth--;
   visited.set(value, copier);
   for (const [type, methods] of MUTATORS) {
     if (!(value instanceof type) || !Object.isExtensible(value)) continue;

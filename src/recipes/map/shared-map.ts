@@ -2,15 +2,15 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { bound } from '../../base/util/detached.ts';
 import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import type { WaitSubject } from '../../client/kept/wait.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { stoppedError } from '../../client/session/calls.ts';
-import { internalsOf } from '../../client/session/internals.ts';
+import { internalsOf, nodeOf } from '../../client/session/internals.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
+import { markWrites, repeatable } from '../../client/session/repeatable.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { CopiedMirror } from '../mirror/copied-mirror.ts';
@@ -20,13 +20,12 @@ import { withWaitOptions } from '../runtime/call.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { recipePath } from '../runtime/options.ts';
-import { repeatably } from '../runtime/repeatable.ts';
 import { synced } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
-import { bytesOf, type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
+import { type Codec, checkedCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { withUnknownFields } from '../values/unknown-fields.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
@@ -46,6 +45,9 @@ import {
 } from './transaction.ts';
 import { MAP_USAGES } from './usages.ts';
 
+const NO_RETURN =
+  'the function of update returned undefined: return the value, even if it is unchanged. To delete the key, use map.transaction((tx) => tx.delete(key))';
+
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
 export interface SharedMapOptions<T, Input = T> extends WaitOptions {
   /** How the values are stored: `json()`, `text`, `int`, `long`, `decimal`, `bytes`, or your own synchronous codec. */
@@ -58,7 +60,7 @@ export interface SharedMapOptions<T, Input = T> extends WaitOptions {
 export interface SharedMapEvents<T> {
   /** A key was written or deleted. The map already shows the whole transaction. */
   change: [change: MapChange<T>];
-  /** An entry cannot be decoded, or the session may not read it. The map omits it. */
+  /** An entry cannot be decoded, or the session may not read it. This replaces its `change`. */
   unreadable: [error: ZabError, key: string];
   /** The map became current, or was disconnected and now serves its last state. */
   current: [isCurrent: boolean];
@@ -93,10 +95,11 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   readonly #subject: WaitSubject;
   readonly #closing = new AbortController();
 
-  private constructor(from: EnsembleNode | Session | KeptSession, path: string, options: SharedMapOptions<T, Input>) {
-    super(listenerErrorsOf(from));
+  private constructor(given: EnsembleNode | Session | KeptSession, path: string, options: SharedMapOptions<T, Input>) {
+    super(listenerErrorsOf(given));
+    const from = nodeOf(given) ?? given;
     this.path = recipePath(path) || '/';
-    const codec = definiteCodec(options.codec);
+    const codec = checkedCodec(options.codec);
     const isNode = 'tree' in from;
     // A node replaces its session if the application closes it.
     const source = (): Session | KeptSession => (isNode ? from.session : from);
@@ -104,9 +107,10 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const closing = this.#closing.signal;
     const layout = new MapLayout(this.path);
     const omits = (at: string): boolean => layout.isTransient(at);
+    const unreadable = { names: () => contents.forbiddenNames(), missing: (at: string) => contents.missing(at) };
     const mirror = isNode
       ? new NodeMirror(from, this.path, clock, (at, zxid, write) => contents.collect(at, zxid, write))
-      : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits });
+      : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits, unreadable });
     const contents: Contents<T> = new Contents(mirror, layout, codec, timeOf({ session: source(), clock }));
     // A map that has ended with its session need not be closed.
     if (mirror instanceof CopiedMirror) void mirror.done.then(() => contents.memory.chargeTo(undefined));
@@ -143,8 +147,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   }
 
   /**
-   * Opens the map at `path`, and resolves when it has every entry that was committed before the call. Given a node, it
-   * reads that node's tree and writes through `node.session`. With a `KeptSession` it survives session expiry; with a
+   * Opens the map at `path`, and resolves when it has every entry that was committed before the call. Given a node or
+   * `node.session`, it reads that node's tree and writes through `node.session`. With a `KeptSession` it survives session expiry; with a
    * plain session it stops when the session ends. Rejects with QUOTA_EXCEEDED if the values do not fit into the memory.
    */
   static async open<T, Input = T>(
@@ -153,7 +157,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     options: SharedMapOptions<T, Input>,
   ): Promise<SharedMap<T, Input>> {
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a node or a session');
-    const map = new this(source, path, checkOptions(ANY_OBJECT, options, path));
+    const map = new this(source, path, checkOptions(MAP_USAGES.open, options, path));
     try {
       await withWaitOptions({ ...map.#subject, usage: MAP_USAGES.open }, options, ({ signal }) => map.#load(signal));
       return map;
@@ -170,10 +174,11 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     contents.memory.chargeTo(internalsOf(this.#source()).account);
     await contents.load(this.#subject.clock, signal);
     contents.memory.loaded();
+    if (this.#mirror instanceof CopiedMirror) this.#mirror.delaysGrants = true;
     await this.sync({ signal });
     const [first] = contents.unreadable.values();
     if (first !== undefined) {
-      const what = `the map omits ${contents.unreadable.size} of its entries, which its property unreadable lists`;
+      const what = `the map cannot read ${contents.unreadable.size} of its entries, which its property unreadable lists`;
       warn(this.#source(), `opened ${this.path}`, `${this.path}: ${what}: ${first.message}`);
     }
     this.#mirror.on('unreadable', ({ path = '', message }) => {
@@ -185,7 +190,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       changed: (change) => this.emit('change', change),
       unreadable: (error, key) => {
         if (!this.emit('unreadable', error, key))
-          warnOfUnheard(this.#source(), this.path, 'unreadable', `the map omits the key ${show(key)}`, error);
+          warnOfUnheard(this.#source(), this.path, 'unreadable', `the map cannot read the key ${show(key)}`, error);
       },
       deadlinesChanged: () => sweeper.review(),
     };
@@ -199,17 +204,17 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   // ---- reads ----
 
-  /** The value of a key. Undefined if there is none, if it has expired, or if the entry is {@link unreadable}. */
+  /** The value of a key. Undefined if there is none or it has expired. Throws if the entry is {@link unreadable}. */
   get(key: string): T | undefined {
     return this.#contents.get(key);
   }
 
-  /** Whether a key has a value. */
+  /** Whether a key exists, even if its entry is {@link unreadable}. */
   has(key: string): boolean {
     return this.#contents.has(key);
   }
 
-  /** The number of keys that have a value. */
+  /** The number of keys. */
   get size(): number {
     return this.#contents.size;
   }
@@ -219,7 +224,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return this.#contents.keys();
   }
 
-  /** The values, in the order of {@link keys}. */
+  /** The values, in the order of {@link keys}. Like {@link get}, it throws at an unreadable entry. */
   *values(): ReturnType<Map<string, T>['values']> {
     for (const [, value] of this.#contents.entries()) yield value;
   }
@@ -247,14 +252,14 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return this.#contents.hasExpired(key) ? undefined : versionOf(this.#contents.revisions.get(key));
   }
 
-  /** The ms until a key expires: Infinity if it does not, and undefined if it has no value. */
+  /** The ms until a key expires: Infinity if it does not, and undefined if it does not exist. */
   ttlOf(key: string): number | undefined {
     const contents = this.#contents;
     const left = Math.ceil((contents.deadlineOf(key) ?? Number.POSITIVE_INFINITY) - Math.max(0, contents.time.now));
     return left > 0 && contents.has(key) ? left : undefined;
   }
 
-  /** The entries that the map omits, with the reason: MARSHALLING_ERROR or NO_AUTH. */
+  /** The entries whose values cannot be read, with the error that reading them throws: MARSHALLING_ERROR or NO_AUTH. */
   get unreadable(): ReadonlyMap<string, ZabError> {
     return new Map(this.#contents.unreadable);
   }
@@ -284,8 +289,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   /** Creates or replaces an entry. A key is any string of up to 1024 UTF-16 code units. */
   async set(key: string, value: Input, options?: MapWriteOptions): Promise<void> {
-    const put = putOf(this.#parts, key, value, options);
-    checkOptions(MAP_USAGES.set, options, this.path, this.#source());
+    const put = putOf(this.#parts, key, value, checkOptions(MAP_USAGES.set, options, this.path));
     const keepsExpiry = options?.keepTtl === true;
     const body = (attempt: Attempt): void => attempt.draftOf(this.#parts).set(key, put, keepsExpiry);
     await this.#submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, put, body }, options, key);
@@ -294,14 +298,14 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
   async delete(key: string, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
-    checkOptions(MAP_USAGES.delete, options, this.path, this.#source());
+    checkOptions(MAP_USAGES.delete, options, this.path);
     return this.#submit({ key, body: (attempt) => attempt.draftOf(this.#parts).discard(key) }, options);
   }
 
   /** Makes a key expire `ttl` ms from now, or never with `Infinity`. Resolves to false if it does not exist. */
   async expire(key: string, ttl: number, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
-    checkOptions(MAP_USAGES.expire, options, this.path, this.#source());
+    checkOptions(MAP_USAGES.expire, options, this.path);
     const expiry = requiredExpiry(ttl, this.path);
     return this.#submit({ key, body: (attempt) => attempt.draftOf(this.#parts).expire(key, expiry) }, options);
   }
@@ -311,8 +315,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * resolves to false. With `undefined` it only creates an entry.
    */
   async trySet(key: string, value: Input, version: string | undefined, options?: MapWriteOptions): Promise<boolean> {
-    const put = putOf(this.#parts, key, value, options);
-    checkOptions(MAP_USAGES.trySet, options, this.path, this.#source());
+    const put = putOf(this.#parts, key, value, checkOptions(MAP_USAGES.trySet, options, this.path));
     if (version !== undefined && typeof version !== 'string')
       throw badArgument(`the version must be a result of versionOf, not ${show(version)}`, this.path);
     const keepsExpiry = options?.keepTtl === true;
@@ -326,13 +329,13 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   }
 
   /**
-   * Atomically replaces a value with `change(value)`, and resolves to the result. `undefined` stands for a missing
-   * entry, so returning it deletes the key. `change` must be synchronous. It is called again after a conflict, so it
-   * should have no side effects. Rejects with MARSHALLING_ERROR if the entry cannot be decoded. Fields that the schema
-   * strips are retained, except in arrays.
+   * Atomically replaces a value with `change(value)`, and resolves to the result. `change` gets a copy of the value, or
+   * `undefined` for a missing key, and only then can it return `undefined`. It must be synchronous. It is called again
+   * after a conflict, so it should have no side effects, and a write that it starts fails the call. Rejects with
+   * MARSHALLING_ERROR if the entry cannot be decoded. Fields that the schema strips are retained, except in arrays.
    */
   update(key: string, change: (value: T | undefined) => Input, options?: MapWriteOptions): Promise<T>;
-  /** With a function that can delete the key. */
+  /** With a function that can leave a missing key missing. */
   update(
     key: string,
     change: (value: T | undefined) => Input | undefined,
@@ -346,16 +349,17 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     checkKey(key, this.path);
     this.#checkFunction(change);
     const parts = this.#parts;
+    checkOptions(MAP_USAGES.update, options, this.path);
     const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.keepTtl ?? options?.ttl === undefined];
-    checkOptions(MAP_USAGES.update, options, this.path, this.#source());
-    const inContext = bound(change);
+    const changed = repeatable(this.path, change);
     const body = (attempt: Attempt): T | undefined => {
       const draft = attempt.draftOf(parts);
       const seen = draft.get(key);
-      const value = this.#synchronous(repeatably(this.path, () => inContext(seen)));
-      if (value === undefined) return void draft.delete(key);
+      const value = this.#synchronous(changed(seen));
+      if (value === undefined && seen === undefined) return undefined;
+      if (value === undefined) throw badArgument(NO_RETURN, parts.layout.entryOf(key));
       const stored = roundTrip(parts.codec, value, parts.layout.entryOf(key));
-      const data = withUnknownFields(parts.codec, () => bytesOf(draft.dataOf(key)), seen, stored);
+      const data = withUnknownFields(parts.codec, () => (seen === undefined ? null : draft.dataOf(key)), stored);
       draft.set(key, { data, expiry }, keepsExpiry);
       return stored.value;
     };
@@ -365,15 +369,16 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /**
    * Atomically reads and writes keys of this and other maps, puts elements into queues and completes a delivery.
    * Resolves to what `body` returns. If it throws, nothing is written. `body` must be synchronous. It is called again if
-   * a key that it read has changed or an id that it put is in use, so it should have no side effects.
+   * a key that it read has changed or an id that it put is in use, so it should have no side effects, and a write that
+   * it starts without `tx` fails the call.
    */
   async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WriteOptions): Promise<Result> {
     this.#checkFunction(body);
-    checkOptions(MAP_USAGES.transaction, options, this.path, this.#source());
-    const inContext = bound(body);
+    checkOptions(MAP_USAGES.transaction, options, this.path);
+    const repeated = repeatable(this.path, body);
     const answers = new PutAnswers();
     const run = (attempt: Attempt): Result =>
-      this.#synchronous(repeatably(this.path, () => DraftTransaction.run(attempt, this.#parts, answers, inContext)));
+      this.#synchronous(DraftTransaction.run(attempt, this.#parts, answers, repeated));
     return this.#submit({ key: undefined, canComplete: true, body: run }, options);
   }
 
@@ -413,3 +418,4 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     throw badArgument('the function must be synchronous, but it returned a promise', this.path);
   }
 }
+markWrites(SharedMap.prototype, 'set', 'delete', 'expire', 'trySet', 'update', 'transaction');

@@ -11,7 +11,7 @@ import type { Completion, Delivery } from '../queues/delivery.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
 import { QUEUE_PARTS } from '../queues/transacted.ts';
 import { QUEUE_USAGES } from '../queues/usages.ts';
-import { checkFence, fenceIn, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import type { Attempt } from './attempt.ts';
 import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
 import { checkKey } from './layout.ts';
@@ -129,8 +129,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   }
 
   set(key: string, value: Input, options?: MapWriteOptions): void {
-    this.#refuseFence(options);
-    checkOptions(MAP_USAGES.txSet, options, undefined, this.#parts.source());
+    checkOptions(MAP_USAGES.txSet, options);
     this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
     if (this.#parts.contents.has(key)) return;
     this.#life.grown = this.#parts.layout.path;
@@ -141,7 +140,8 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     return this.#draftFor(key).expire(key, requiredExpiry(ttl, this.#parts.layout.path));
   }
 
-  delete(key: string): boolean {
+  delete(key: string, options?: object): boolean {
+    checkOptions(MAP_USAGES.txDelete, options);
     return this.#draftFor(key).delete(key);
   }
 
@@ -158,11 +158,10 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
 
   put(queue: object, element: unknown, options: PutWithIdOptions): boolean;
   put(queue: object, element: unknown, options?: Partial<PutWithIdOptions>): void;
-  put(queue: object, element: unknown, options?: Partial<PutWithIdOptions> & WriteOptions): boolean | undefined {
-    this.#refuseFence(options);
+  put(queue: object, element: unknown, options?: Partial<PutWithIdOptions>): boolean | undefined {
     const part = this.#partOf(QUEUE_PARTS.get(queue), 'a Queue', queue);
     this.#checkSource(part.source, part.path);
-    checkOptions(QUEUE_USAGES.txPut, options, undefined, this.#parts.source());
+    checkOptions(QUEUE_USAGES.txPut, options);
     const batch = part.batchOf(element, options);
     if (batch.id === undefined) return void this.#attempt.put(part, batch);
     const answer = this.#life.answers.ask(part, batch.id.id);
@@ -193,11 +192,6 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     this.#checkAlive();
     if (part === undefined) throw badArgument(`expected ${expected}, not ${show(given)}`, this.#parts.layout.path);
     return part;
-  }
-
-  #refuseFence(options: WriteOptions | undefined): void {
-    if (fenceIn(options, this.#parts.source(), this.#parts.layout.path) !== undefined)
-      throw badArgument('a fence applies to the whole transaction: pass it to transaction()', this.#parts.layout.path);
   }
 
   #checkAlive(): void {

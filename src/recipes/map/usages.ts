@@ -1,16 +1,16 @@
 import { type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
-import { WRITE_OPTIONS } from '../runtime/fence.ts';
+import { OF_TRANSACTION, WRITE_OPTIONS } from '../runtime/fence.ts';
 
-/* The options of a map's calls, and where those of Redis belong. A `WriteCall` checks the signal and the timeout. */
+/* The options of a map's calls, and where those of Redis belong. */
 
 const OF_SETS = ['ttl', 'keepTtl', ...WRITE_OPTIONS];
+const COMPARE = 'compare tx.versionOf(key) before tx.delete(key)';
 
 export const MAP_USAGES = Object.freeze({
   open: {
     call: 'SharedMap.open',
     takes: ['codec', 'clock', ...WAIT_OPTIONS],
     advice: { ttl: 'pass it to each write' },
-    checks: 'wait',
   },
   set: {
     call: 'SharedMap.set',
@@ -19,9 +19,9 @@ export const MAP_USAGES = Object.freeze({
   },
   trySet: { call: 'SharedMap.trySet', takes: OF_SETS },
   update: { call: 'SharedMap.update', takes: OF_SETS },
-  delete: { call: 'SharedMap.delete', takes: WRITE_OPTIONS },
+  delete: { call: 'SharedMap.delete', takes: WRITE_OPTIONS, advice: { version: `in a transaction, ${COMPARE}` } },
   expire: { call: 'SharedMap.expire', takes: WRITE_OPTIONS },
   transaction: { call: 'SharedMap.transaction', takes: WRITE_OPTIONS, advice: { ttl: 'pass it to tx.set' } },
-  txSet: { call: 'tx.set', takes: ['ttl', 'keepTtl'] },
-  lifetime: { checks: 'object', lookalikes: { ttlMs: 'ttl', expiresIn: 'ttl', expires: 'ttl' } },
+  txSet: { call: 'tx.set', takes: ['ttl', 'keepTtl'], advice: OF_TRANSACTION },
+  txDelete: { call: 'tx.delete', takes: [], advice: { version: COMPARE, ...OF_TRANSACTION } },
 } satisfies Record<string, Usage>);

@@ -11,6 +11,7 @@ import { abortable, sleep } from '../../io/async/waits.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { refusal } from '../runtime/errors.ts';
 import { inSession } from '../runtime/in-session.ts';
+import { synced } from '../runtime/retry.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
@@ -29,6 +30,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   readonly #closing = new AbortController();
   /** Resolves when the mirror has stopped. */
   readonly done: Promise<void>;
+  /** Whether the locks of its session are granted only when it has caught up. */
+  delaysGrants = false;
   #session: Session | null = null;
   #tracker: SubtreeTracker | null = null;
   #isCurrent = false;
@@ -146,6 +149,14 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
       if (this.#isCurrent && tracker.isComplete) this.#confirm();
       this.#setCurrent(false);
     });
+    const catchUp = async (limit: AbortSignal): Promise<void> => {
+      if (!this.delaysGrants) return;
+      // An event need not have a zxid, so only a reply makes `lastZxid` cover the changes that remain to be read.
+      if (!tracker.isComplete) await synced(session, this.path, limit);
+      await this.reached(session.lastZxid, { signal: limit });
+    };
+    const { catchUps } = internalsOf(session);
+    catchUps?.add(catchUp);
     try {
       for (;;) {
         await connected(session, signal);
@@ -154,6 +165,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
         this.#setCurrent(false);
       }
     } finally {
+      catchUps?.delete(catchUp);
       stopContact();
       tracker.stop();
       this.#setCurrent(false);

@@ -33,7 +33,7 @@ export function mirrorTree(
   options: MirrorOptions = {},
 ): TreeMirror {
   const { maxDelay = 1000, clock = clockOf(source) } = options;
-  checkOptions({ call: 'mirrorTree', takes: ['maxDelay', 'clock'] }, options, path, source);
+  checkOptions({ call: 'mirrorTree', takes: ['maxDelay', 'clock'] }, options, path);
   if (typeof source?.on !== 'function') {
     throw refusal('BAD_ARGUMENTS', 'the first argument must be a node or a session');
   }

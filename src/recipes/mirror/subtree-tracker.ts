@@ -42,6 +42,8 @@ export interface TrackerOptions {
   readonly maxDelay: number;
   /** Selects znodes without children that are not copied. The Stat of their parent can then be outdated. */
   readonly omits?: (path: string) => boolean;
+  /** Knows the children of the root that could not be read. The copy lacks them, and so cannot report their deletion. */
+  readonly unreadable?: { names(): Iterable<string>; missing(path: string): void };
 }
 
 /**
@@ -180,7 +182,8 @@ export class SubtreeTracker extends ChildTracker {
   }
 
   protected childrenOf(parent: string): Iterable<string> {
-    return this.#copy.childrenOf(parent);
+    const unreadable = parent === this.root ? [...(this.#options.unreadable?.names() ?? [])] : [];
+    return unreadable.length === 0 ? this.#copy.childrenOf(parent) : [...this.#copy.childrenOf(parent), ...unreadable];
   }
 
   protected override found(path: string, znode: ZnodeData): void {
@@ -189,6 +192,7 @@ export class SubtreeTracker extends ChildTracker {
 
   protected missing(path: string): void {
     this.#copy.missing(path);
+    this.#options.unreadable?.missing(path);
   }
 
   protected refused(path: string, error: unknown): void {
@@ -240,7 +244,7 @@ export class SubtreeTracker extends ChildTracker {
       return;
     }
     for (const [path, znode] of state.znodes) {
-      if (znode === null) this.#copy.missing(path);
+      if (znode === null) this.missing(path);
       else this.#copy.found(path, znode);
     }
     this.#host.consistent(state.zxid);

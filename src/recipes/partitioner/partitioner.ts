@@ -17,8 +17,8 @@ import { restarting } from './restarts.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';
 
-const USAGE: Usage = { call: 'Partitioner', takes: ['id', 'clock'], checks: 'object' };
-const RUN: Usage = { call: 'Partitioner.run', takes: ['signal'], checks: 'wait' };
+const USAGE: Usage = { call: 'Partitioner', takes: ['id', 'clock'] };
+const RUN: Usage = { call: 'Partitioner.run', takes: ['signal'] };
 
 /** Options of {@link Partitioner}. */
 export interface PartitionerOptions {
@@ -53,7 +53,7 @@ export class Partitioner {
   /** All processes should pass the same `items`. If they differ, the oldest process's list applies. */
   constructor(source: Session | KeptSession, path: string, items: readonly string[], options: PartitionerOptions = {}) {
     checkSession(source);
-    const { id, clock = clockOf(source) } = checkOptions(USAGE, options, path, source);
+    const { id, clock = clockOf(source) } = checkOptions(USAGE, options, path);
     this.#source = source;
     this.#path = recipePath(path);
     this.#items = checkedItems(items);
@@ -79,7 +79,7 @@ export class Partitioner {
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
-    const { signal } = checkOptions(RUN, options, this.#path, this.#source);
+    const { signal } = checkOptions(RUN, options, this.#path);
     const failure = new AbortController();
     using shutdown = shutdownNotice(this.#source);
     const end = anySignal([signal, failure.signal, shutdown.signal]);

@@ -1,15 +1,15 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
-import { warnOnce } from '../../base/util/warn-once.ts';
 import { show } from '../../base/validation/values.ts';
 import { awaitRecord } from '../../client/kept/cleanup.ts';
 import { clockOf, isUnusable } from '../../client/kept/session-state.ts';
 import { observerOf } from '../../client/session/activity.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { argumentLogOf, checkOptions } from '../../client/session/call-options.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { copyOfOperation } from '../../client/session/copies.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
 import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { goneError, type Hold } from '../locks/hold.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
@@ -214,7 +214,7 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async release(options?: { readonly delay?: number }): Promise<void> {
     const claim = this.#claim;
-    const { delay = 0 } = checkOptions(QUEUE_USAGES.release, options, claim.path, claim.context.session);
+    const { delay = 0 } = checkOptions(QUEUE_USAGES.release, options, claim.path);
     const pause = checkedDelay(delay);
     if (this.#isOver || this.#claim.isLost) return;
     try {
@@ -225,12 +225,9 @@ export class ElementDelivery<T> implements Delivery<T> {
     }
   }
 
-  setAside(reason?: unknown): Promise<void> {
+  async setAside(reason?: unknown): Promise<void> {
     if (reason !== undefined)
-      warnOnce(
-        'setAside ignores its argument: to record an error, throw it from the handler of work',
-        argumentLogOf(this.#claim.context.session),
-      );
+      throw badArgument('setAside takes no argument: to record an error, throw it from the handler of work');
     return this.#end(() => {
       this.#relinquish();
       return awaitOutcome(this.#claim, this.#stop, (signal) => this.#setAside(this.#claim, signal));
@@ -282,3 +279,4 @@ export class ElementDelivery<T> implements Delivery<T> {
     }
   }
 }
+markWrites(ElementDelivery.prototype, 'done', 'release', 'setAside');

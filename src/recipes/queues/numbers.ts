@@ -23,7 +23,7 @@ export async function reserveNumbers(
   directory: string,
   count: number,
   signal?: AbortSignal,
-  version?: number,
+  version = -1,
 ): Promise<number> {
   const { session } = context;
   const path = childPath(directory, 'reserved');

@@ -25,7 +25,6 @@ import {
 } from './puts.ts';
 import { repairQueue } from './repair.ts';
 import { retryInQueue } from './retry-in-queue.ts';
-import { QUEUE_USAGES } from './usages.ts';
 
 type Put = WriteCall<CallTerms & { readonly batch: Batch }>;
 
@@ -34,7 +33,7 @@ export function submitPut(queue: QueuePart, batch: Batch, waits: boolean, option
   const { source, path, parents, clock, limit } = queue;
   const cause = (): unknown => (writer.planner.isFull ? `the queue is full at its limit of ${limit}` : undefined);
   const write = { batch, bytes: bytesOf(parents, batch), isBlind: limit === Number.POSITIVE_INFINITY };
-  const call: Put = new WriteCall(write, { clock, source, path, usage: QUEUE_USAGES.put, cause }, options);
+  const call: Put = new WriteCall(write, { clock, source, path, cause }, options);
   const writer = Writer.of<Put, Producer>(source, `puts ${limit} ${waits} ${path}`, () => new Producer(queue, waits));
   const result = writer.submit<PutResult>(call);
   if (waits && !write.isBlind) call.watchFence();

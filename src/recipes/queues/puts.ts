@@ -135,8 +135,8 @@ export async function planPuts(
     const stored = puts.filter(({ result, batch }) => result === 'stored' && batch.elements.length > 0);
     const version = await addCreates(context, stored, usesCapacity ? capacity.version : undefined, signal);
     // Each producer with a limit increments the version.
-    const guard: MultiOperation = { type: 'setData', path: context.parents.entries, data: null, version };
-    return { puts, guard: version === undefined ? [] : [guard] };
+    const path = context.parents.entries;
+    return { puts, guard: version === undefined ? [] : [{ type: 'setData', path, data: null, version }] };
   } catch (error) {
     if (hasCode(error, 'BAD_VERSION')) return CONFLICT;
     throw error;

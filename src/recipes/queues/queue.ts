@@ -6,14 +6,15 @@ import { orElse } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { type CallSubject, withWaitOptions } from '../runtime/call.ts';
-import { checkFence, fenceIn, type WriteOptions } from '../runtime/fence.ts';
+import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
 import { mayHold } from '../runtime/lease.ts';
@@ -168,7 +169,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     super(listenerErrorsOf(source));
     const { codec, limit = Number.POSITIVE_INFINITY, label, clock = clockOf(source) } = options ?? {};
     checkSession(source);
-    checkOptions(QUEUE_USAGES.new, options, path, source);
+    checkOptions(QUEUE_USAGES.new, options, path);
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
       throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);
     }
@@ -206,21 +207,14 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     options?: Omit<PutWithIdOptions, 'id'> & { readonly id?: string | undefined } & WriteOptions,
   ): Promise<void>;
   async put(element: Input, options?: Partial<PutWithIdOptions> & WriteOptions): Promise<unknown> {
-    const id = options?.id;
+    const { id } = checkOptions(QUEUE_USAGES.put, options, this.#path);
     const result = await this.#put([element], options, true);
     return id === undefined ? undefined : result === 'stored';
   }
 
   /** Appends all elements in one transaction, in order. Waits until all of them fit. */
   async putAll(elements: readonly Input[], options?: PutOptions & WriteOptions): Promise<void> {
-    const { priority, delay, signal, timeout, fence } = checkOptions(
-      QUEUE_USAGES.putAll,
-      options,
-      this.#path,
-      this.#source,
-    );
-    const fenced = fenceIn(options, this.#source, this.#path) && { fence };
-    await this.#put(elements, { priority, delay, signal, timeout, ...fenced }, true);
+    await this.#put(elements, checkOptions(QUEUE_USAGES.putAll, options, this.#path), true);
   }
 
   /** Appends an element unless the queue is full. Resolves to true if it was stored, or if its id is in use. */
@@ -228,6 +222,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     element: Input,
     options?: Omit<PutWithIdOptions, 'id'> & { readonly id?: string | undefined } & WriteOptions,
   ): Promise<boolean> {
+    checkOptions(QUEUE_USAGES.put, options, this.#path);
     // Without a limit nothing waits, and all puts keep their order.
     return (await this.#put([element], options, this.#limit === Number.POSITIVE_INFINITY)) !== 'full';
   }
@@ -375,7 +370,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /** Throws BAD_ARGUMENTS. */
   #batchOf(elements: readonly Input[], options: (Partial<PutWithIdOptions> & WriteOptions) | undefined): Batch {
-    const { priority = 100, delay = 0, id, keepId } = checkOptions(ANY_WAIT, options, this.#path);
+    const { priority = 100, delay = 0, id, keepId } = options ?? {};
     if (id !== undefined && typeof id !== 'string')
       throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
     if (id === undefined && keepId !== undefined) throw badArgument('keepId requires an id', this.#path);
@@ -494,7 +489,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     { isIdempotent, ...subject }: Partial<CallSubject> & { readonly isIdempotent?: boolean } = {},
   ): Promise<R> {
     const fence = subject.isWrite ? options?.fence : undefined;
-    const checked = subject.isWrite ? fenceIn(options, this.#source, this.#path) : undefined;
+    const checked = fenceOf(fence, this.#path);
     const whole = { clock: this.#clock, source: this.#source, path: this.#path, usage: QUEUE_USAGES.wait, ...subject };
     return withWaitOptions(whole, options, ({ signal }, check) => {
       const run = async (session: Session): Promise<R> => {
@@ -524,3 +519,17 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     return this.#checking.done;
   }
 }
+markWrites(
+  Queue.prototype,
+  'put',
+  'putAll',
+  'tryPut',
+  'remove',
+  'take',
+  'takeAll',
+  'tryTake',
+  'run',
+  'retry',
+  'discard',
+  'restore',
+);

@@ -1,6 +1,5 @@
 import { type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
-import { ATTEMPTS_LOOKALIKES } from '../runtime/attempts.ts';
-import { WRITE_OPTIONS } from '../runtime/fence.ts';
+import { OF_TRANSACTION, WRITE_OPTIONS } from '../runtime/fence.ts';
 
 /* The options of a queue's calls, and where those of BullMQ belong. */
 
@@ -24,17 +23,15 @@ export const QUEUE_USAGES = Object.freeze({
     takes: ['codec', 'limit', 'unreadableTimeout', 'label', 'clock'],
     advice: { keepId: 'pass it to put', attempts: OF_WORKERS, concurrency: OF_WORKERS },
   },
-  put: { call: 'put', takes: [...OF_ELEMENTS, ...WRITE_OPTIONS], advice: PUT_ADVICE, checks: 'wait' },
-  txPut: { call: 'tx.put', takes: OF_ELEMENTS, advice: PUT_ADVICE },
+  put: { call: 'put', takes: [...OF_ELEMENTS, ...WRITE_OPTIONS], advice: PUT_ADVICE },
+  txPut: { call: 'tx.put', takes: OF_ELEMENTS, advice: { ...PUT_ADVICE, ...OF_TRANSACTION } },
   putAll: {
     call: 'putAll',
     takes: ['priority', 'delay', ...WRITE_OPTIONS],
     advice: { ...PUT_ADVICE, id: EACH, ids: EACH, keepId: EACH, jobId: EACH, callerId: EACH },
-    checks: 'wait',
   },
-  write: { call: 'A write of a queue', takes: WRITE_OPTIONS, checks: 'wait' },
-  wait: { call: 'A call of a queue', takes: WAIT_OPTIONS, checks: 'wait' },
-  work: { call: 'Queue.work', takes: ['concurrency', 'attempts', 'backoff', ...WAIT_OPTIONS], checks: 'wait' },
-  attemptsOfWork: { lookalikes: Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'attempts'])) },
-  release: { call: 'release', takes: ['delay'], checks: 'wait' },
+  write: { call: 'A write of a queue', takes: WRITE_OPTIONS },
+  wait: { call: 'A call of a queue', takes: WAIT_OPTIONS },
+  work: { call: 'Queue.work', takes: ['concurrency', 'attempts', 'backoff', ...WAIT_OPTIONS] },
+  release: { call: 'release', takes: ['delay'] },
 } satisfies Record<string, Usage>);

@@ -119,9 +119,9 @@ export class Worker<T> {
 
   constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
     const { path } = host;
-    const { signal, concurrency = 1, timeout } = checkOptions(QUEUE_USAGES.work, options, path, host.source);
+    const { signal, concurrency = 1, timeout } = checkOptions(QUEUE_USAGES.work, options, path);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
-    const { attempts, backoff } = checkedRetries(checkOptions(QUEUE_USAGES.attemptsOfWork, options, path), 5, path);
+    const { attempts, backoff } = checkedRetries(options ?? {}, 5, path);
     if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
       throw badArgument(`the concurrency must be a positive integer, not ${show(concurrency)}`, path);
     }

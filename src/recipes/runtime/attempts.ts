@@ -15,8 +15,6 @@ export interface Retries {
 }
 
 export const MAX_ATTEMPTS = 100;
-/** What other libraries call `attempts`. */
-export const ATTEMPTS_LOOKALIKES: readonly string[] = ['retries', 'maxRetries', 'retryLimit', 'maxAttempts'];
 /** How long an asynchronous `backoff` can take, in ms. It occupies a worker meanwhile. */
 const BACKOFF_TIMEOUT = 60_000;
 

@@ -5,10 +5,9 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
-import { warnOnce } from '../../base/util/warn-once.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { argumentLogOf, WAIT_OPTIONS } from '../../client/session/call-options.ts';
+import { WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import type { Drain } from '../../client/session/drain.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import { MultiError } from '../../client/session/results.ts';
@@ -22,12 +21,19 @@ export interface WriteOptions extends WaitOptions {
    * A hold, a term, a scheduled run or a delivery. The write is applied only while that lasts, and otherwise rejects
    * with ENDED_HOLD. The leader checks this, so it also holds for a process that was paused.
    *
+   * A `fence` that is present but undefined is refused, because that is what a failed `tryAcquire` gives.
+   *
    * A new hold is tied to its fence: its signal is aborted with that one's, and it is released when that one ends.
    */
-  readonly fence?: { readonly token: Long } | { readonly tokens: ReadonlyMap<string, Long> } | undefined;
+  readonly fence?: { readonly token: Long } | { readonly tokens: ReadonlyMap<string, Long> };
 }
 
 export const WRITE_OPTIONS: readonly string[] = Object.freeze([...WAIT_OPTIONS, 'fence']);
+
+/** The advice for a step of a transaction. */
+export const OF_TRANSACTION = Object.freeze({
+  fence: 'it applies to the whole transaction, so pass it to transaction()',
+});
 
 /** What makes a transaction conditional on a hold. */
 export interface Fence {
@@ -104,24 +110,6 @@ export function fenceOfCall(term: { readonly token: Long }, limit?: AbortSignal)
   };
   registerFence(fence.token, fence);
   return fence;
-}
-
-/**
- * The fence in the options of a call. One that is present but undefined is what a failed `tryAcquire` gives. That is
- * only a warning, because programs of earlier releases can pass it on purpose. The library's own writes have no `source`.
- */
-export function fenceIn(options: WriteOptions | undefined, source: object | undefined, path = '/'): Fence | undefined {
-  if (source !== undefined && options?.fence === undefined && 'fence' in Object(options)) {
-    const advice = 'Check the result of tryAcquire or tryTake, and omit the option where no fence is meant';
-    // Paths that share their first name, such as those of one queue per customer, share a warning.
-    const kind = `fence ${path.split('/')[1]}`;
-    warnOnce(
-      `${path}: the option fence is undefined, so the call is not fenced. ${advice}`,
-      argumentLogOf(source),
-      kind,
-    );
-  }
-  return fenceOf(options?.fence, path);
 }
 
 export const fencedError = (path: string): ZabError =>

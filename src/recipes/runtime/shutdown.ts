@@ -1,6 +1,5 @@
 import { ShutdownError } from '../../client/session/drain.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { warnIfRepeated } from './repeatable.ts';
 
 /** Aborted when the node behind a session or kept session starts to shut down. */
 export const shutdownSignal = (source: object): AbortSignal | undefined => internalsOf(source).drain?.signal;
@@ -18,7 +17,6 @@ export const acceptJob = (source: object): (() => void) => internalsOf(source).d
 
 /** Like {@link delayShutdown}, for a write. Throws NODE_STOPPED if the shutdown is past its jobs. */
 export function acceptWrite(source: object): () => void {
-  warnIfRepeated(source);
   const { drain } = internalsOf(source);
   const finished = drain === undefined ? () => {} : drain.enterWrite();
   if (finished === undefined) throw new ShutdownError();

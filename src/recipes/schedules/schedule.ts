@@ -5,12 +5,12 @@ import { show } from '../../base/validation/values.ts';
 import { sessionOf } from '../../client/kept/kept-session.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { argumentLogOf, checkOptions, type Usage } from '../../client/session/call-options.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { Election, type Term } from '../locks/election.ts';
-import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout } from '../runtime/attempts.ts';
+import { checkedRetries, checkedTimeout } from '../runtime/attempts.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
@@ -88,18 +88,11 @@ export interface ScheduleEvents {
 }
 
 const OPTIONS = ['every', 'offset', 'cron', 'timeZone', 'attempts', 'backoff', 'timeout', 'keep', 'label', 'clock'];
-const PERIODIC: Usage = {
-  call: 'Schedule',
-  takes: OPTIONS,
-  advice: Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'it is called attempts'])),
-  checks: 'object',
-};
-const CRON: Usage = { ...PERIODIC, lookalikes: { timezone: 'timeZone', tz: 'timeZone' } };
+const USAGE: Usage = { call: 'Schedule', takes: OPTIONS };
 const RUN: Usage = {
   call: 'Schedule.run',
   takes: ['signal'],
   advice: Object.fromEntries(OPTIONS.map((name) => [name, 'pass it to the constructor'])),
-  checks: 'wait',
 };
 
 function lossOf(event: 'interrupted' | 'missed', { due, lastDue, status }: ScheduledRun): string {
@@ -121,9 +114,9 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
 
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(listenerErrorsOf(source));
-    const checked = checkOptions('cron' in Object(options) ? CRON : PERIODIC, options, path, source);
+    const checked = checkOptions(USAGE, options, path);
     const { label, keep = 20, clock = clockOf(source) } = checked;
-    if ('cron' in checked) warnOfBothDays(checked.cron, argumentLogOf(source));
+    if ('cron' in checked) warnOfBothDays(checked.cron, source);
     const timeout = checkedTimeout(checked.timeout, path);
     if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
       throw badArgument(`keep must be an integer from 1 to ${MAX_KEPT}, not ${show(keep)}`, path);
@@ -161,7 +154,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   ): Promise<void> {
     const { path } = this.#terms;
     if (typeof job !== 'function') throw badArgument('the job must be a function');
-    const { signal } = checkOptions(RUN, options, path, this.#source);
+    const { signal } = checkOptions(RUN, options, path);
     const over = new AbortController();
     const end = anySignal([signal, over.signal]);
     using shutdown = shutdownNotice(this.#source);

@@ -1,9 +1,8 @@
 import { Cron } from 'croner';
 import { orElse } from '../../base/util/exceptions.ts';
-import { warnOnce } from '../../base/util/warn-once.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import type { Logger } from '../../seams/logger.ts';
+import { warn } from '../runtime/warnings.ts';
 import { parseRecord } from '../values/records.ts';
 
 /** The times at which a job is due, in ms since the Unix epoch. */
@@ -95,13 +94,14 @@ function checkedZone(timeZone: string): string {
 }
 
 /** In cron a day needs to match only one of the two day fields. In node-cron it must match both. */
-export function warnOfBothDays(expression: string, logger: Logger | undefined): void {
+export function warnOfBothDays(expression: string, source: object): void {
   const fields = String(expression).trim().split(/\s+/);
   const [ofMonth, , ofWeek] = fields.slice(-3);
   if (fields.length < 5 || ofWeek.startsWith('+') || [ofMonth, ofWeek].some((field) => /^[*?]$/.test(field))) return;
   const both = [...fields.slice(0, -1), `+${ofWeek}`].join(' ');
-  warnOnce(
+  warn(
+    source,
+    `cron ${expression}`,
     `the cron expression "${expression}" is due on days that match either its day of the month or its day of the week. For days that match both, as in node-cron, write "${both}"`,
-    logger,
   );
 }

@@ -1,6 +1,8 @@
+import type { JsonOf } from '../../api/procedures.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { isAscii, type Octets, octetsToBytes } from '../../base/util/bytes.ts';
 import { messageOf, orElse } from '../../base/util/exceptions.ts';
+import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
@@ -35,8 +37,6 @@ export interface Stored<T> {
 interface Traits {
   /** `decode` accepts whatever `encode` returns, and does not transform it. */
   readonly isPlain?: boolean;
-  /** `encode` without its check, for a caller that decodes the data anyway. */
-  readonly serialize?: (value: unknown) => string;
   /** What `decode` applies to the parsed JSON. */
   readonly check?: (value: unknown) => unknown;
 }
@@ -74,37 +74,39 @@ export const text: Codec<string> = plain<string>({
  * on the parsed JSON in both cases.
  */
 export function json<T, Input = T>(schema: StandardSchema<T, Input>): SchemaCodec<T, Input>;
+/** JSON that `check` validates after parsing, on writing and on reading: it returns the value as a `T` or throws. */
+export function json<T>(check: (value: unknown) => T): Codec<T>;
 /**
- * JSON. `check` validates the parsed value, on writing and on reading: it returns it as a `T` or throws. Without `check`
- * the data is assumed to be a `T`.
+ * JSON that is not validated. A `T` is written, and its {@link JsonOf} is read, in which a `Date` is a string. Every
+ * form of `json` refuses a value that JSON would lose, such as `NaN`, an `Error`, a `Map` or bytes.
  */
-export function json<T>(check?: (value: unknown) => T): Codec<T>;
+export function json<T>(): [JsonOf<T>] extends [T] ? Codec<T> : SchemaCodec<JsonOf<T>, T | JsonOf<T>>;
 export function json(validator?: StandardSchema<unknown> | ((value: unknown) => unknown)): Codec<unknown> {
-  if (validator === undefined) return withTraits({ isPlain: true }, { encode: serialize, decode: parse });
+  if (validator === undefined) {
+    const codec = withTraits({ isPlain: true }, { encode: losslessJson, decode: parse });
+    return Object.defineProperty(codec, 'standardSchema', { value: ANY_VALUE });
+  }
   // ArkType's schemas are functions too.
   const isSchema = isStandardSchema(validator);
-  const check = isSchema ? (value: unknown): unknown => validated(validator, value) : validator;
-  if (typeof check !== 'function')
+  if (!isSchema && typeof validator !== 'function')
     throw badArgument(`json() takes a Standard Schema or a function, not ${show(validator)}`);
+  const check = (value: unknown): unknown => {
+    if (isSchema) return validated(validator, value);
+    const result = validator(value);
+    return isThenable(result) ? result.then((later) => definite(later, value)) : definite(result, value);
+  };
   const encode = (value: unknown): string => {
-    const written = serialize(value);
+    const written = losslessJson(value);
     const output = ignoreRejection(check(JSON.parse(written)));
     return isThenable(output) ? written : withDefaults(check, written, output).data;
   };
   const decode = (data: Uint8Array): unknown => check(parse(data));
-  return withTraits({ serialize, check }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
+  return withTraits({ check }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
 }
+
+const ANY_VALUE: StandardSchema<unknown> = { '~standard': { version: 1, validate: (value) => ({ value }) } };
 
 const parse = (data: Uint8Array): unknown => JSON.parse(strict.decode(data));
-
-function serialize(value: unknown): string {
-  const written: string | undefined = JSON.stringify(value);
-  if (written === undefined || (typeof value === 'number' && written === 'null')) {
-    throw new TypeError(`${show(value)} cannot be represented in JSON`);
-  }
-  if (written.includes('{}')) JSON.stringify(value, refuseOpaque);
-  return written;
-}
 
 /** A number as decimal text, as kazoo's `Counter` stores it. */
 export const decimal: Codec<number> = plain<number>({
@@ -144,17 +146,6 @@ export const long: Codec<number> = plain<number>({
 export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 
-/** A replacer that throws for objects that JSON would serialize as `{}`, losing their content. */
-function refuseOpaque(key: string, value: unknown): unknown {
-  const where = key === '' ? 'it' : `its property ${show(key)}`;
-  if (isThenable(value)) throw new TypeError(`${where} is a promise: await it first`);
-  if (value instanceof Map && value.size > 0)
-    throw new TypeError(`${where} is a Map, which cannot be represented in JSON: use an object`);
-  if (value instanceof Set && value.size > 0)
-    throw new TypeError(`${where} is a Set, which cannot be represented in JSON: use an array`);
-  return value;
-}
-
 function checkedBytes(value: Uint8Array): Uint8Array {
   if (!(value instanceof Uint8Array)) throw new TypeError(`${show(value)} is not a Uint8Array`);
   return value;
@@ -182,38 +173,26 @@ function viewOf(data: Uint8Array, size: number): DataView {
   return scratchView;
 }
 
-const BARE_SCHEMA = 'option codec is a schema: pass json(schema)';
-
-/** Returns `codec`, or throws BAD_ARGUMENTS if it is not a codec. */
+/** Returns `codec`, or throws BAD_ARGUMENTS if it is not a codec. A schema of Zod has `encode` and `decode` too. */
 export function checkedCodec<T, Input>(codec: Codec<T, Input>): Codec<T, Input> {
+  if (isStandardSchema(codec)) throw badArgument('option codec is a schema: pass json(schema)');
   if (typeof codec?.encode === 'function' && typeof codec.decode === 'function') return codec;
-  if (isStandardSchema(codec)) throw badArgument(BARE_SCHEMA);
   throw badArgument(`option codec must be json(), text or another object with encode and decode, not ${show(codec)}`);
 }
 
-/**
- * The codec for a recipe in which `undefined` stands for a missing value. It rejects that result, and the verdict of a
- * predicate that was passed to `json` as a check. Other recipes accept both, as their releases did. They also accept
- * a schema with `encode` and `decode`, as Zod's have, which works only if it converts bytes.
- */
-export function definiteCodec<T, Input>(codec: Codec<T, Input>): Codec<T, Input> {
-  if (isStandardSchema(codec)) throw badArgument(BARE_SCHEMA);
-  const traits = traitsOf(checkedCodec(codec));
-  if (traits.isPlain) return codec;
-  const check = 'standardSchema' in codec ? undefined : traits.check;
-  const advice = 'it must return the value, and throw if that is invalid';
-  const checked = (parsed: unknown): T => {
-    const value = check!(parsed);
-    if (value === undefined || (typeof value === 'boolean' && value !== parsed))
-      throw new TypeError(`the check of json() returned ${value}: ${advice}`);
-    return value as T;
-  };
-  const decode = (data: Uint8Array): T => {
-    const value = check ? checked(parse(data)) : codec.decode(data);
-    if (value === undefined) throw new TypeError(`the codec decoded it as undefined: ${advice}`);
-    return value;
-  };
-  return withTraits(traits, { encode: (value) => codec.encode(value), decode });
+const RETURN_THE_VALUE = 'it must return the value, and throw if that is invalid';
+
+/** Refuses the verdict of a predicate, and the result of an assertion. */
+function definite(value: unknown, parsed: unknown): unknown {
+  if (value !== undefined && (typeof value !== 'boolean' || value === parsed)) return value;
+  throw new TypeError(`the check of json() returned ${value}: ${RETURN_THE_VALUE}`);
+}
+
+/** Calls `decode`. In every recipe `undefined` stands for a missing value. */
+function decodedBy<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array): T {
+  const value = codec.decode(data);
+  if (value === undefined) throw new TypeError(`the codec decoded it as undefined: ${RETURN_THE_VALUE}`);
+  return value;
 }
 
 /** Whether this is `json` with a schema or a check, which can omit fields of the data. */
@@ -234,29 +213,30 @@ export const bytesOf = (data: Uint8Array | string): Uint8Array =>
  * the data.
  */
 export function encoded<Input>(codec: Codec<unknown, Input>, value: Input, path: string): Uint8Array | string {
-  return roundTrip(codec, value, path).data;
+  const data = unverified(codec, value, path);
+  return traitsOf(codec).isPlain ? data : verified(codec, data, path).data;
 }
 
-/** Like {@link encoded}, with the value as the codec's check returns it. */
+/** Like {@link encoded}, with the value that readers get. */
 export function roundTrip<T, Input>(codec: Codec<T, Input>, value: Input, path: string): Stored<T> {
   const data = unverified(codec, value, path);
-  if (traitsOf(codec).isPlain) return { value: value as unknown as T, data };
-  return verified(codec, data, path);
+  if (!traitsOf(codec).isPlain) return verified(codec, data, path);
+  return { value: codec.decode === parse ? JSON.parse(data as string) : value, data };
 }
 
 function verified<T>(codec: Codec<T, never>, data: Uint8Array | string, path: string): Stored<T> {
   let value: T;
   try {
-    value = ignoreRejection(codec.decode(bytesOf(data)));
+    value = ignoreRejection(decodedBy(codec, bytesOf(data)));
   } catch (cause) {
-    throw unstorable(path, `readers would reject it: ${reasonOf(cause, codec)}`, cause);
+    throw unstorable(path, `readers would reject it: ${reasonOf(cause)}`, cause);
   }
   const { check } = traitsOf(codec);
   if (check === undefined || typeof data !== 'string' || isThenable(value)) return { value, data };
   try {
     return withDefaults(check, data, value) as Stored<T>;
   } catch (cause) {
-    throw unstorable(path, reasonOf(cause, codec), cause);
+    throw unstorable(path, reasonOf(cause), cause);
   }
 }
 
@@ -277,13 +257,13 @@ export function encodedInitial<Input>(
 function unverified<Input>(codec: Codec<unknown, Input>, value: Input, path: string): Uint8Array | string {
   try {
     if (isThenable(value)) throw new TypeError('it is a promise: await it first');
-    const { serialize } = traitsOf(codec);
-    const data: Uint8Array | string | undefined = serialize ? serialize(value) : codec.encode(value);
+    // The caller decodes the data, which runs the check.
+    const data: Uint8Array | string | undefined = isCheckedJson(codec) ? losslessJson(value) : codec.encode(value);
     if (data === undefined || isThenable(data))
       throw new TypeError(`the codec returned ${data === undefined ? data : 'a promise'} instead of data`);
     return copyOfData(data);
   } catch (cause) {
-    throw unstorable(path, reasonOf(cause, codec), cause);
+    throw unstorable(path, reasonOf(cause), cause);
   }
 }
 
@@ -301,23 +281,21 @@ function ignoreRejection<T>(value: T): T {
 /** Decodes data. Throws MARSHALLING_ERROR if the codec rejects it. */
 export function decoded<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array, path: string): T {
   try {
-    return codec.decode(data);
+    return decodedBy(codec, data);
   } catch (cause) {
-    throw undecodable(path, cause, codec);
+    throw undecodable(path, cause);
   }
 }
 
-export function undecodable(path: string, cause: unknown, codec: object = {}): ZabError {
-  const what = `MARSHALLING_ERROR ${path}: the data cannot be read: ${reasonOf(cause, codec)}`;
+export function undecodable(path: string, cause: unknown): ZabError {
+  const what = `MARSHALLING_ERROR ${path}: the data cannot be read: ${reasonOf(cause)}`;
   return new ZabError('MARSHALLING_ERROR', what, 'not-done', path, { cause });
 }
 
 /** `decode` for data as the tree stores it. ASCII is its own text, so JSON rarely needs a detour through bytes. */
 export function octetsDecoder<T>(codec: Codec<T, never>): (data: Octets) => T {
-  return (data) => (codec.decode === parse && isAscii(data) ? JSON.parse(data) : codec.decode(octetsToBytes(data)));
+  return (data) => (codec.decode === parse && isAscii(data) ? JSON.parse(data) : decodedBy(codec, octetsToBytes(data)));
 }
 
-function reasonOf(cause: unknown, codec: object): string {
-  const reason = orElse(() => String(cause instanceof Error ? cause.message : cause), undefined) ?? messageOf(cause);
-  return isStandardSchema(codec) ? `${reason} (${BARE_SCHEMA})` : reason;
-}
+const reasonOf = (cause: unknown): string =>
+  orElse(() => String(cause instanceof Error ? cause.message : cause), undefined) ?? messageOf(cause);

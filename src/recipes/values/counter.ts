@@ -4,6 +4,7 @@ import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
+import { markWrites } from '../../client/session/repeatable.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { type Codec, decimal } from './codecs.ts';
@@ -11,7 +12,7 @@ import { SharedValue } from './shared-value.ts';
 import { submitChange } from './updates.ts';
 import { ValueZnode } from './value-znode.ts';
 
-const USAGE: Usage = { call: 'Counter', takes: ['codec', 'initial', 'clock'], checks: 'object' };
+const USAGE: Usage = { call: 'Counter', takes: ['codec', 'initial', 'clock'] };
 
 /** Options of {@link Counter}. */
 export interface CounterOptions {
@@ -36,7 +37,7 @@ export class Counter {
   readonly #znode: ValueZnode<number>;
 
   constructor(source: Session | KeptSession, path: string, options: CounterOptions = {}) {
-    const { codec = decimal, initial = 0, clock = clockOf(source) } = checkOptions(USAGE, options, path, source);
+    const { codec = decimal, initial = 0, clock = clockOf(source) } = checkOptions(USAGE, options, path);
     this.#source = source;
     this.#value = new SharedValue(source, path, { codec, initial, clock });
     this.#znode = new ValueZnode(path, codec, initial, clock);
@@ -53,3 +54,4 @@ export class Counter {
     return submitChange(this.#source, this.#znode, (value) => value + amount, options);
   }
 }
+markWrites(Counter.prototype, 'add');

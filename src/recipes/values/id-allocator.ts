@@ -20,7 +20,7 @@ import { Writer } from '../runtime/writer/writer.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 
-const USAGE: Usage = { call: 'IdAllocator', takes: ['block', 'codec', 'clock'], checks: 'object' };
+const USAGE: Usage = { call: 'IdAllocator', takes: ['block', 'codec', 'clock'] };
 
 /** Options of {@link IdAllocator}. */
 export interface IdAllocatorOptions {
@@ -58,7 +58,7 @@ export class IdAllocator {
 
   constructor(source: Session | KeptSession, path: string, options: IdAllocatorOptions = {}) {
     checkSession(source);
-    const { block = 1000, codec = decimal, clock = clockOf(source) } = checkOptions(USAGE, options, path, source);
+    const { block = 1000, codec = decimal, clock = clockOf(source) } = checkOptions(USAGE, options, path);
     if (!Number.isSafeInteger(block) || block < 1)
       throw badArgument(`option block must be a positive integer, not ${show(block)}`, path);
     this.#znode = new ValueZnode(path, codec, 0, clock);

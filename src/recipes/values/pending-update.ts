@@ -1,5 +1,4 @@
 import type { Octets } from '../../base/util/bytes.ts';
-import { repeatably } from '../runtime/repeatable.ts';
 import type { CallTerms } from '../runtime/writer/write-call.ts';
 import { isThenable, type Stored } from './codecs.ts';
 import { type Data, octetsOf, type ValueZnode } from './value-znode.ts';
@@ -43,22 +42,21 @@ export class PendingUpdate implements CallTerms {
     if (typeof change !== 'function') return { data: change.data, value: true };
     if (this.#known !== undefined && this.#known.from === keyOf(data)) return this.#known.result;
     try {
-      const seen = znode.decode(data);
-      const next = repeatably(znode.path, () => change(seen));
-      return isThenable(next) ? { later: this.#await(data, seen, next) } : znode.updated(data, seen, next);
+      const next = change(znode.decode(data));
+      return isThenable(next) ? { later: this.#await(data, next) } : znode.updated(data, next);
     } catch (error) {
       return this.#remember(data, { error });
     }
   }
 
-  async #await(data: Data, seen: unknown, next: PromiseLike<unknown>): Promise<UpdateResult> {
+  async #await(data: Data, next: PromiseLike<unknown>): Promise<UpdateResult> {
     const begun = this.znode.clock.now();
     this.cause =
       this.took > 0
         ? 'the value kept changing before the update function returned'
         : 'the update function has not returned';
     try {
-      return this.#remember(data, this.znode.updated(data, seen, await next));
+      return this.#remember(data, this.znode.updated(data, await next));
     } catch (error) {
       return this.#remember(data, { error });
     } finally {

@@ -1,11 +1,11 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { bound } from '../../base/util/detached.ts';
 import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import type { WaitSubject } from '../../client/kept/wait.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
+import { markWrites, repeatable } from '../../client/session/repeatable.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
@@ -16,7 +16,7 @@ import { follow, type LiveValue } from './live-value.ts';
 import { submitChange } from './updates.ts';
 import { ValueZnode, type Versioned } from './value-znode.ts';
 
-const USAGE: Usage = { call: 'SharedValue', takes: ['codec', 'initial', 'clock'], checks: 'object' };
+const USAGE: Usage = { call: 'SharedValue', takes: ['codec', 'initial', 'clock'] };
 
 /** Options of {@link SharedValue}. */
 export interface SharedValueOptions<T, Input = T> {
@@ -56,7 +56,7 @@ export class SharedValue<T, Input = T> {
   );
   constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T, Input>) {
     checkSession(source);
-    const { codec, initial, clock = clockOf(source) } = checkOptions(USAGE, options, path, source);
+    const { codec, initial, clock = clockOf(source) } = checkOptions(USAGE, options, path);
     this.#source = source;
     this.#subject = { clock, source, path };
     this.#znode = new ValueZnode(path, codec, initial, clock);
@@ -85,13 +85,13 @@ export class SharedValue<T, Input = T> {
   }
 
   /**
-   * Atomically replaces the value with `change(value)`, and resolves to the result. `change` is called again after a
-   * conflict with another client, so it should have no side effects and should not mutate its argument. It can be
-   * async. Fields that the schema strips are retained, except in arrays.
+   * Atomically replaces the value with `change(value)`, and resolves to the result. `change` gets a copy, and can be
+   * async. It is called again after a conflict with another client, so it should have no side effects, and a write that
+   * it starts fails the call. Fields that the schema strips are retained, except in arrays.
    */
   async update(change: (value: T) => Input | PromiseLike<Input>, options?: WriteOptions): Promise<T> {
     if (typeof change !== 'function') throw badArgument(`the change must be a function, not ${show(change)}`);
-    return submitChange(this.#source, this.#znode, bound(change), options);
+    return submitChange(this.#source, this.#znode, repeatable(this.#znode.path, change), options);
   }
 
   /** Watches the value. Resolves after the first read; `options` apply only to that. */
@@ -103,3 +103,4 @@ export class SharedValue<T, Input = T> {
     return submitChange(this.#source, this.#znode, { data: this.#znode.encode(value), version }, options);
   }
 }
+markWrites(SharedValue.prototype, 'set', 'trySet', 'update');

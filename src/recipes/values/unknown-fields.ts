@@ -11,19 +11,21 @@ const isRecord = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 
 /**
- * The data of an update, with the fields of the `old` data that the codec omitted when it decoded that as `seen`. They
+ * The data of an update, with the fields of the `old` data that the codec omits when it decodes that. They
  * are added only if they make no difference to this codec, so a field that it renames or interprets does not return.
  */
 export function withUnknownFields<T>(
   codec: Codec<T, never>,
-  old: () => Uint8Array | null | undefined,
-  seen: T | undefined,
+  old: () => Uint8Array | string | null,
   { data, value }: Stored<T>,
 ): Uint8Array | string {
-  if (!isCheckedJson(codec) || !isRecord(seen) || typeof data !== 'string') return data;
+  if (!isCheckedJson(codec) || typeof data !== 'string') return data;
   try {
     const written: unknown = JSON.parse(data);
-    if (!copyUnknown(JSON.parse(utf8.decode(old() ?? undefined)), seen, written)) return data;
+    const before = bytesOf(old() ?? '');
+    // The update's function can have changed the value that it got, so that is decoded again.
+    if (before.length === 0 || !copyUnknown(JSON.parse(utf8.decode(before)), codec.decode(before), written))
+      return data;
     const merged = JSON.stringify(written);
     const expected = fingerprint(value);
     return expected !== undefined && fingerprint(codec.decode(bytesOf(merged))) === expected ? merged : data;

@@ -1,6 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import type { WaitUsage } from '../../client/session/call-options.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
@@ -20,7 +20,7 @@ type Call = WriteCall<PendingUpdate>;
 /** How long a batch waits for async functions, in ms. */
 const BATCH_TIMEOUT = 250;
 
-const USAGE: WaitUsage = { call: 'A write of a value', takes: WRITE_OPTIONS, checks: 'wait' };
+const USAGE: Usage = { call: 'A write of a value', takes: WRITE_OPTIONS };
 
 /** Resolves to the value after an update, and otherwise to whether the data was written. */
 export function submitChange<T, Input, Result>(
@@ -32,7 +32,7 @@ export function submitChange<T, Input, Result>(
   const { path, clock } = znode;
   const update = new PendingUpdate(znode, change as Change<unknown, unknown>);
   const cause = (): string | undefined => update.cause ?? writer.planner.cause;
-  const call = new WriteCall(update, { clock, source, path, usage: USAGE, cause }, options);
+  const call = new WriteCall(update, { clock, source, path, cause }, checkOptions(USAGE, options, path));
   const writer = Writer.of(
     source,
     `value ${path}`,
@@ -84,7 +84,7 @@ class Updates implements Planner<Call, Snapshot> {
     if (version === MISSING && incarnation === undefined) return outdated();
     return {
       calls,
-      operations: [{ type: 'setData', path: this.path, data, version: version === MISSING ? 0 : version }],
+      operations: [{ type: 'setData', path: this.path, data, version: version === MISSING ? 0 : (version ?? -1) }],
       incarnation,
       refused: (error) => (error.code === 'BAD_VERSION' ? outdated() : Promise.reject(error)),
     };

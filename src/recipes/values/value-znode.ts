@@ -89,10 +89,10 @@ export class ValueZnode<T, Input = T> {
     return encoded(this.#codec, value, this.path);
   }
 
-  /** Like `encode`, for an update of the `old` data, which was decoded as `seen`. It has the value that readers get. */
-  updated(old: Data, seen: T, value: Input): Stored<T> {
+  /** Like `encode`, for an update of the `old` data. It has the value that readers get. */
+  updated(old: Data, value: Input): Stored<T> {
     const stored = roundTrip(this.#codec, value, this.path);
-    return { ...stored, data: withUnknownFields(this.#codec, () => bytesOf(old ?? ''), seen, stored) };
+    return { ...stored, data: withUnknownFields(this.#codec, () => old, stored) };
   }
 
   /**

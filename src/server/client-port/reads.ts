@@ -132,7 +132,7 @@ export class Reads<W extends ReadingSession> {
     const slot = tree.table.find(path.slice(MODE_PATH.length));
     if (slot === 0) return Err.noNode;
     if (!this.#access.permitsSlot(slot, Perms.READ, auth)) return Err.noAuth;
-    writeDataAndStat(w, octetsFromText(JSON.stringify(modeOf(tree.table, slot))), tree.stat(slot));
+    writeDataAndStat(w, octetsFromText(JSON.stringify(modeOf(tree.table.words(slot)))), tree.stat(slot));
     return Err.ok;
   }
 

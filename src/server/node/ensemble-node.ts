@@ -13,6 +13,7 @@ import type { Id, Request, Txn } from '../../base/model/records.ts';
 import { frozenZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { detached } from '../../base/util/detached.ts';
 import { Access } from '../../client/session/access.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import { Authentication } from '../../client/session/authentication.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
 import { CallSettler } from '../../client/session/call-settler.ts';
@@ -27,7 +28,7 @@ import {
 } from '../../client/session/calls.ts';
 import { copyOfServers } from '../../client/session/copies.ts';
 import { inSteps, withDeadline } from '../../client/session/deadline.ts';
-import { INTERNALS, type SessionInternals } from '../../client/session/internals.ts';
+import { INTERNALS, OWN_NODE, type SessionInternals } from '../../client/session/internals.ts';
 import { GuardedEmitter, logListenerErrors } from '../../client/session/listeners.ts';
 import { LocalTree } from '../../client/session/local-tree.ts';
 import { copyOfChange, copyOfOptions } from '../../client/session/members.ts';
@@ -275,6 +276,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     // If the application has closed the node's session, the next use gets a new one.
     if (this.#session === null || (this.#session.isClosed && !isEnding)) {
       this.#session = new KeptNodeSession(this.#sessions, this.#abandoned);
+      Object.defineProperty(this.#session, OWN_NODE, { value: this, configurable: true });
       if (stopped !== null) void this.#session.end(stoppedError('not-done', stopped.cause));
     }
     // The class has every member. Only the overloads of `ready` and of the emitter's methods need the assertion.
@@ -507,8 +509,9 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   // ---- calls ----
 
   sync(options?: CallOptions): Promise<Long> {
-    checkOptions(USAGES.nodeSync, options);
-    return inSteps(options, this.#options.clock, undefined, (steps) => this.#sync(steps?.signal));
+    return inSteps(options, this.#options.clock, undefined, (steps) =>
+      this.#sync(checkOptions(USAGES.nodeSync, steps).signal),
+    );
   }
 
   #sync(signal: AbortSignal | undefined): Promise<Long> {
@@ -624,7 +627,9 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     return this.#nodeWatches;
   }
 
-  changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet> {
+  changes(path: string, options?: ChangesOptions, listener?: unknown): AsyncIterableIterator<ChangeSet> {
+    if (typeof (listener ?? options) === 'function')
+      throw badArgument('changes takes no listener: write for await (const set of node.changes(path, options))', path);
     if (this.#life.hasEnded) throw stoppedError('not-done', this.#life.cause, path);
     return this.#changes.open(path, options);
   }

@@ -11,7 +11,7 @@ import type { Service } from './service.ts';
 import type { LocalSession } from './sessions/session.ts';
 import type { Sessions } from './sessions/sessions.ts';
 
-const USAGE: Usage = { call: 'shutdown', takes: WAIT_OPTIONS, checks: 'wait' };
+const USAGE: Usage = { call: 'shutdown', takes: WAIT_OPTIONS };
 /** The timeout without the option, in ms. Running jobs extend it. */
 const DEFAULT_TIMEOUT = 5000;
 /** How long jobs can then run, in ms. It fits into the 30 s that Kubernetes allows by default. */

@@ -1,4 +1,4 @@
-import type { CreateOptions, DataInput, VersionOptions } from '../../api/operations.ts';
+import type { CreateOptions, DataInput } from '../../api/operations.ts';
 import type { Transaction } from '../../api/procedures.ts';
 import { Op } from '../../base/model/codes.ts';
 import type { Acl, CreateRequest, MultiOp } from '../../base/model/records.ts';
@@ -9,20 +9,25 @@ import { createRequest, deleteRequest, setDataRequest } from '../../client/sessi
 import { isProcedureName } from '../../client/session/procedures.ts';
 import { rejectionError } from '../../client/session/results.ts';
 import { setRequest } from '../../client/session/set.ts';
+import { attributeError, namesAttributes, type Setter } from '../../client/session/set-attributes.ts';
+import { CREATE_OPTIONS } from '../../client/session/usages.ts';
 import { parentsOf } from '../../tree/paths.ts';
 import type { PendingTree } from '../../tree/pending-tree.ts';
 import type { Refusal } from '../../tree/procedure-call.ts';
 import type { Write } from '../../tree/procedure-runner.ts';
 import { BoundedTree, type Bounds } from './bounded-tree.ts';
 
-const COMPARE = 'nothing else writes while a procedure runs, so compare tx.exists(path)?.version first';
-const NO_VERSION = `tx.set takes no version: ${COMPARE}`;
-/** A session's `delete` has options, so a procedure might pass some too. */
-const DELETE: Usage = { call: 'tx.delete', takes: [], advice: { version: COMPARE } };
+const advice = { version: 'nothing else writes while a procedure runs, so compare tx.exists(path)?.version first' };
+const SET: Usage = { call: 'tx.set', takes: CREATE_OPTIONS, advice };
+const CREATE: Usage = { call: 'tx.create', takes: CREATE_OPTIONS };
+/** A session's deletions have options, so a procedure might pass some too. */
+const DELETE: Usage = { call: 'tx.delete', takes: [], advice };
+const DELETE_TREE: Usage = { ...DELETE, call: 'tx.deleteTree' };
 
 /** How a procedure writes. */
 export interface ProcedureWriter {
   readonly write: Write;
+  readonly caller: Setter;
   /** The caller's ACL for creates that name none. */
   readonly defaultAcl: readonly Acl[];
   readonly maxRequestBytes: number;
@@ -52,30 +57,42 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
 
   set(path: string, data: DataInput, options?: CreateOptions): { created: boolean } {
     if (this.isLate()) return { created: false };
-    if ((options as VersionOptions | undefined)?.version !== undefined) throw badArgument(NO_VERSION, path);
+    checkOptions(SET, options, path);
     const create = setRequest(path, data, options, this.#writer.defaultAcl);
     const created = !this.#has(path);
     if (created) this.#create(create);
-    else this.#write(setDataRequest(path, data, undefined));
+    else this.#replace(path, data, options ?? {});
     return { created };
+  }
+
+  #replace(path: string, data: DataInput, options: CreateOptions): void {
+    if (namesAttributes(options)) {
+      const { acl, stat } = this.#tree.getAcl(path)!;
+      const found = { ...this.#tree.modeOf(path), acl, owner: stat.ephemeralOwner };
+      const error = attributeError(path, options, found, this.#writer.caller);
+      if (error !== undefined) throw error;
+    }
+    this.#write(setDataRequest(path, data, undefined));
   }
 
   create(path: string, data?: DataInput, options?: CreateOptions): { path: string } {
     if (this.isLate()) return { path };
+    checkOptions(CREATE, options, path);
     return { path: this.#create(createRequest(path, data, options, Op.create, this.#writer.defaultAcl)) };
   }
 
   delete(path: string, options?: object): boolean {
     if (this.isLate()) return false;
-    checkOptions(DELETE, options);
+    checkOptions(DELETE, options, path);
     const request = deleteRequest(path, undefined);
     if (!this.#has(path)) return false;
     this.#write(request);
     return true;
   }
 
-  deleteTree(path: string): boolean {
+  deleteTree(path: string, options?: object): boolean {
     if (this.isLate()) return false;
+    checkOptions(DELETE_TREE, options, path);
     if (checkedTarget(path) === '/') throw badArgument('the root cannot be deleted', path);
     if (!this.#has(path)) return false;
     const paths = [path];

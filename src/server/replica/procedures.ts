@@ -3,7 +3,8 @@ import { Err, Op } from '../../base/model/codes.ts';
 import { copyOfLong } from '../../base/model/zxid.ts';
 import { octetsToText } from '../../base/util/bytes.ts';
 import { ExceptionThrottle, stacksOf } from '../../base/util/exceptions.ts';
-import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
+import { type JsonLimits, MAX_JSON_DEPTH, parseLimitedJson } from '../../base/util/json.ts';
+import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
 import { Access } from '../../client/session/access.ts';
 import { checkSize } from '../../client/session/operations.ts';
@@ -18,7 +19,7 @@ const MAX_TIME = 200;
 /** How many characters of a procedure's error are reported to its caller. */
 const MAX_REASON = 1000;
 /** Keeps the parsing of any client's arguments well below `MAX_TIME`. */
-const ARGUMENT_LIMITS: JsonLimits = { depth: 1000, containers: 50_000, keys: 50_000 };
+const ARGUMENT_LIMITS: JsonLimits = { depth: MAX_JSON_DEPTH, containers: 50_000, keys: 50_000 };
 
 /** Runs the application's procedures while this server leads. Whatever a procedure does, only its own call fails. */
 export class Procedures implements ProcedureRunner {
@@ -69,7 +70,12 @@ export class Procedures implements ProcedureRunner {
     const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);
     const usedLate = (): void => this.#usedLate(call.name);
     const bounds = { access, identities: caller.identities, clock, until: startedAt + MAX_TIME, usedLate };
-    const tx = new ProcedureTransaction(pending, bounds, { write, defaultAcl: call.defaultAcl, maxRequestBytes });
+    const tx = new ProcedureTransaction(pending, bounds, {
+      write,
+      caller,
+      defaultAcl: call.defaultAcl,
+      maxRequestBytes,
+    });
     let value: unknown;
     try {
       const identities = caller.identities.map((one) => ({ ...one }));
@@ -136,8 +142,10 @@ const failure = (err: number, response: ProcedureResponse): ProcedureOutcome => 
 /** What becomes of a call whose procedure has ended with `value`, with a refusal or with a rejected write. */
 function outcomeOf(tx: ProcedureTransaction, value: unknown): ProcedureOutcome {
   const { refusal } = tx;
+  if (refusal?.details !== undefined) jsonOf('the detail of its refusal', refusal.details);
   if (refusal !== null) return failure(Err.systemError, { problem: `refused the call: ${refusal.reason}`, refusal });
-  return { answer: tx.isRejected ? '{}' : responseOf(resultOf(value)) };
+  const result = tx.isRejected ? undefined : resultOf(value);
+  return { answer: result === undefined ? '{}' : `{"result":${jsonOf('its result', result)}}` };
 }
 
 /** Validates a procedure's return value. Any other key than `result` might be a write that would be lost. */
@@ -150,12 +158,13 @@ function resultOf(value: unknown): unknown {
   );
 }
 
-/** The JSON that is returned to the caller. */
-function responseOf(result: unknown): string {
-  if (result === undefined) return '{}';
-  const json = JSON.stringify(result) as string | undefined;
-  if (json === undefined) throw new Error(`its result cannot be serialised as JSON: it is ${show(result)}`);
-  return `{"result":${json}}`;
+/** The JSON of what is returned to the caller. */
+function jsonOf(what: string, value: unknown): string {
+  try {
+    return losslessJson(value);
+  } catch (error) {
+    throw new Error(`${what} cannot be sent: ${reasonOf(error)}`);
+  }
 }
 
 /** A description of any thrown value. */

@@ -20,9 +20,6 @@ test('the type of a result describes the value that arrives, in process and over
       expect([sum, nothing, greeting]).toEqual([3, undefined, 'hi you']);
       expect(lossy).toEqual({
         date: '1970-01-01T00:00:00.000Z',
-        bytes: { 0: 7 },
-        buffer: { type: 'Buffer', data: [7] },
-        map: {},
         list: [1, null],
         point: { x: 1 },
         missing: undefined,

@@ -41,10 +41,7 @@ export const procedures = {
   lossy: () => ({
     result: {
       date: new Date(0),
-      bytes: Uint8Array.of(7),
-      buffer: Buffer.of(7),
-      map: new Map([[1, 2]]),
-      list: [1, undefined],
+      list: [1, null],
       point: new Point(),
       missing: undefined,
     },
@@ -59,11 +56,10 @@ export type Procedures = typeof procedures;
 export function jsonTypes(): void {
   expectTypeOf<JsonOf<Date>>().toEqualTypeOf<string>();
   expectTypeOf<JsonOf<Point>>().toEqualTypeOf<{ x: number }>();
-  expectTypeOf<JsonOf<(1 | undefined)[]>>().toEqualTypeOf<(1 | null)[]>();
-  expectTypeOf<JsonOf<[Date, undefined]>>().toEqualTypeOf<[string, null]>();
+  expectTypeOf<JsonOf<[Date, null]>>().toEqualTypeOf<[string, null]>();
   expectTypeOf<JsonOf<{ at?: Date }>>().toEqualTypeOf<{ at?: string }>();
-  expectTypeOf<JsonOf<Set<number>>>().toEqualTypeOf<Record<string, never>>();
-  expectTypeOf<JsonOf<Uint8Array>>().not.toExtend<Uint8Array>();
+  expectTypeOf<JsonOf<Set<number>>>().toBeNever();
+  expectTypeOf<JsonOf<Buffer>>().toBeNever();
   expectTypeOf<JsonOf<bigint>>().toBeNever();
   expectTypeOf<JsonOf<unknown>>().toBeUnknown();
 }

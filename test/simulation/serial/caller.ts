@@ -61,8 +61,6 @@ export const seen = (value: string | undefined): string | null => value?.trimEnd
 /** The recipes of one instance in one episode, and the random parts of its calls. */
 export class Caller {
   readonly maps: SharedMap<string>[] = [];
-  /** The maps that were opened on a session, and so follow the tree with a delay. */
-  readonly copies = new Set<SharedMap<string>>();
   readonly queues: readonly Queue<string>[];
   readonly value: SharedValue<string>;
   readonly counter: Counter;
@@ -95,7 +93,6 @@ export class Caller {
     for (let i = 0; i < mix.maps; i++) {
       const source = node && chance.chance(0.7) ? node : session;
       this.maps.push(await SharedMap.open(source, `${root}/m${i}`, { codec: text }));
-      if (source === session) this.copies.add(this.maps[i]);
     }
   }
 

@@ -1,17 +1,6 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createEnsembleNode, type EnsembleNode, lineLogger, memoryStorage } from 'zab-ensemble';
-import {
-  Barrier,
-  CountdownLatch,
-  Counter,
-  Lock,
-  mirrorTree,
-  Queue,
-  Schedule,
-  SharedMap,
-  SharedValue,
-  text,
-} from 'zab-ensemble/recipes';
+import { Queue, Schedule, text } from 'zab-ensemble/recipes';
 import { eventually } from '../../support/waiting.ts';
 
 /* What reaches the logger, a dead letter and a history. These tests use a real node, because a simulation has no stacks. */
@@ -23,7 +12,6 @@ const codec = text;
 
 beforeEach(async () => {
   lines = [];
-  vi.spyOn(process, 'emitWarning');
   const logger = lineLogger({ level: 'warn', write: (line) => void lines.push(line) });
   node = await createEnsembleNode({ storage: memoryStorage(), logger });
   queue = new Queue(node.session, '/queue', { codec }).on('deadLetter', () => {});
@@ -31,8 +19,6 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await node.shutdown();
-  expect(process.emitWarning).not.toHaveBeenCalled();
-  vi.restoreAllMocks();
 });
 
 function renderInvoice(detail = ''): never {
@@ -131,40 +117,4 @@ test('no thrown value stops a worker', async () => {
   const options = { attempts: 2, backoff: (_: number, error: unknown) => Promise.reject(error) };
   void consumer.work(({ value }) => fail(value), options);
   expect(await deadLetters(2 * thrown.length)).toHaveLength(2 * thrown.length);
-});
-
-const openMap = () => SharedMap.open(node, '/map', { codec });
-
-const FENCED: Record<string, (options: object) => Promise<unknown>> = {
-  'map.set': async (options) => (await openMap()).set('a', 'b', options),
-  'map.delete': async (options) => (await openMap()).delete('a', options),
-  'map.transaction': async (options) => (await openMap()).transaction(() => {}, options),
-  'tx.set': async (options) => (await openMap()).transaction((tx) => tx.set('a', 'b', options)),
-  'value.set': (options) => new SharedValue(node.session, '/value', { codec, initial: '' }).set('a', options),
-  'counter.add': (options) => new Counter(node.session, '/counter').add(1, options),
-  'queue.put': (options) => queue.put('a', options),
-  'queue.putAll': (options) => queue.putAll(['a'], options),
-  'queue.remove': (options) => queue.remove('a', options),
-  'lock.run': (options) => new Lock(node.session, '/lock').run(() => {}, options),
-  'barrier.set': (options) => new Barrier(node.session, '/barrier').set(options),
-  'latch.countDown': (options) => new CountdownLatch(node.session, '/latch', 5).countDown(options),
-};
-
-test.each(Object.keys(FENCED))('%s warns once of a fence that is undefined', async (name) => {
-  await FENCED[name]({});
-  expect(lines).toEqual([]);
-  for (let i = 0; i < 2; i++) await FENCED[name]({ fence: undefined });
-  expect(lines).toEqual([expect.stringContaining('fence is undefined')]);
-});
-
-const WITH_OPTIONS: Record<string, (options: object) => unknown> = {
-  ...FENCED,
-  Lock: (options) => new Lock(node.session, '/lock', options),
-  mirrorTree: (options) => mirrorTree(node, '/tree', options),
-  'queue.work': (options) => void queue.work(() => {}, options),
-};
-
-test.each(Object.keys(WITH_OPTIONS))('%s reports an unknown option to the logger', async (name) => {
-  await WITH_OPTIONS[name]({ colour: 'red' });
-  expect(lines).toEqual([expect.stringContaining('ignores the option colour')]);
 });

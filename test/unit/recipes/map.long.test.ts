@@ -67,7 +67,7 @@ describe.each(Object.keys(SOURCES))('the writes of a map on %s', (name) => {
       expect(new Map(asMap)).toEqual(new Map(Object.entries({ a: 2, b: 3 })));
       expect([map.size, map.has('b'), [...map.keys()], [...map.values()]]).toEqual([2, true, ['a', 'b'], [2, 3]]);
       expect([await map.delete('a'), map.has('a'), await map.delete('a')]).toEqual([true, false, false]);
-      expect([await map.update('b', () => undefined), map.size]).toEqual([undefined, 0]);
+      expect([await map.delete('b'), await map.update('b', () => undefined), map.size]).toEqual([true, undefined, 0]);
     });
     expect(changes.map(({ key, previous, value }) => `${key} ${previous} ${value}`)).toEqual([
       'a undefined 1',
@@ -130,17 +130,17 @@ describe.each(Object.keys(SOURCES))('the contents of a map on %s', (name) => {
     expect(decodes).toBe(3);
   });
 
-  it('omits an undecodable entry, which can be replaced or deleted', async () => {
+  it('reports an undecodable entry, which can be replaced or deleted', async () => {
     const path = newPath();
     await session.createPath(`${path}/early`, '"text"');
     await session.create(`${path}/good`, '1');
     const map = await open(await SOURCES[name](), path, number);
-    expect([[...map], [...map.unreadable.keys()]]).toEqual([[['good', 1]], ['early']]);
+    expect([[...map.keys()], [...map.unreadable.keys()]]).toEqual([['good', 'early'], ['early']]);
     const events: unknown[] = [];
     map.on('unreadable', ({ code }, key) => events.push([code, key])).on('change', (change) => events.push(change));
     await session.setData(`${path}/good`, null);
     await sim.run(map.sync());
-    expect(events).toEqual([['MARSHALLING_ERROR', 'good'], { key: 'good', previous: 1, value: undefined }]);
+    expect(events).toEqual([['MARSHALLING_ERROR', 'good']]);
     await rejection(map.update('good', () => 5)).toMatchObject({ code: 'MARSHALLING_ERROR', outcome: 'not-done' });
     await sim.run(Promise.all([map.set('good', 2), map.delete('early')]));
     expect([[...map], map.unreadable.size, entriesAt(path)]).toEqual([[['good', 2]], 0, ['good']]);
@@ -482,7 +482,7 @@ describe('codecs', () => {
     const path = newPath();
     await session.createPath(`${path}/old`, '41');
     const map = await open(sim.node(2), path, codec);
-    expect([map.has('old'), map.unreadable.get('old')?.code]).toEqual([false, 'MARSHALLING_ERROR']);
+    expect([map.has('old'), map.unreadable.get('old')?.code]).toEqual([true, 'MARSHALLING_ERROR']);
     await rejection(map.update('old', () => 1)).toMatchObject({ code: 'MARSHALLING_ERROR' });
     await rejection(map.set('new', 1)).toThrow(/^BAD_ARGUMENTS.*must return the value/);
   });

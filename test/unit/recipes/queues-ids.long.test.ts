@@ -1,4 +1,4 @@
-import { assert, describe, expect, it, vi } from 'vitest';
+import { assert, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { json, type Queue } from 'zab-ensemble/recipes';
 import { replaced } from './old-server.ts';
@@ -192,20 +192,6 @@ it('a failing operation of done is reported alone, and the id stays in use', asy
   const done = delivery.done([{ type: 'delete', path: '/missing' }]);
   await expect(run(done)).rejects.toMatchObject({ path: '/missing', results: [{ code: 'NO_NODE' }] });
   expect(await run(queue.put('x', { id: 'a' }))).toBe(false);
-});
-
-it('an id that has no effect causes one warning, and the elements are stored', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const queue = queueOf(await open());
-  for (let i = 0; i < 2; i++) {
-    await run(queue.put('x', { jobId: 'a' } as never));
-    await run(queue.putAll(['x'], { id: 'a' } as never));
-  }
-  expect(await run(queue.counts())).toMatchObject({ entries: 4 });
-  expect(warn.mock.calls.map(([message]) => message)).toEqual([
-    'put ignores the option jobId: it is called id',
-    'putAll ignores the option id: call put for each element',
-  ]);
 });
 
 it.each<[string, (queue: Queue<string>) => Promise<unknown>]>([

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, it } from 'vitest';
-import { type DeadLetter, type Delivery, json, keepSession, Queue, Schedule, text } from 'zab-ensemble/recipes';
+import { type DeadLetter, type Delivery, json, keepSession, Queue, text } from 'zab-ensemble/recipes';
 import { numbered, PATH, QueueBed } from './queue-bed.ts';
 
 const bed = new QueueBed();
@@ -308,15 +308,5 @@ describe('a worker in ordinary use', () => {
     await run(queue.put('a'));
     await run(queue.work(() => Promise.reject(thrown), { attempts: 1, signal: abortedAt(queue, 'deadLetter') }));
     expect(await run(lettersOf(queue))).toMatchObject([{ error }]);
-  });
-
-  it('refuses the names that other libraries have for options', async () => {
-    const session = await open();
-    await expect(queueOf(session).work(broken, { retries: 0 } as never)).rejects.toThrow(
-      'called attempts, not retries',
-    );
-    expect(() => new Schedule(session, '/job', { cron: '0 9 * * *', tz: 'Asia/Tokyo' } as never)).toThrow(
-      'called timeZone, not tz',
-    );
   });
 });

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import {
   int,
@@ -303,14 +303,3 @@ it.each([{ attempts: 0 }, { backoff: 5 }, { timeout: 0 }, { keep: 101 }])(
     expect(() => new Schedule(session, '/job', { every: 1, ...(options as object) })).toThrow(/BAD_ARGUMENTS/);
   },
 );
-
-it('options that have no effect cause a warning, and the job runs', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const schedule = new Schedule(await sim.openSession(1), '/job', { every: 1000, ...({ retries: 2 } as object) });
-  const done = new AbortController();
-  await sim.run(schedule.run(() => done.abort(), { signal: done.signal, ...({ timeout: 5 } as object) }));
-  expect(warn.mock.calls.map(([message]) => message)).toEqual([
-    'Schedule ignores the option retries: it is called attempts',
-    'Schedule.run ignores the option timeout: pass it to the constructor',
-  ]);
-});

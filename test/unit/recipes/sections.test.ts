@@ -80,7 +80,9 @@ it('deletions that share a counter do not refuse each other', async () => {
   const { real, map } = await setUp();
   await run(Promise.all(numbered(100).map((key) => map.set(key, 1))));
   const multis = countCalls(real, 'multi');
-  await run(Promise.all(numbered(100).map((key) => map.update(key, () => undefined))));
+  await run(
+    Promise.all(numbered(100).map((key) => map.transaction((tx) => tx.get(key) !== undefined && tx.delete(key)))),
+  );
   expect([multis(), map.size]).toEqual([1, 4]);
 });
 

@@ -277,18 +277,12 @@ describe('a fence', () => {
   });
 });
 
-it('warns of a write inside a function that can be repeated', async () => {
-  const warnings: string[] = [];
-  const session = await sim.run(sim.connect({ logger: (level, line) => level === 'warn' && warnings.push(line) }));
+it('fails because of a write that it starts, whose promise needs no handler', async () => {
+  const session = await sim.run(sim.connect());
   const [map, mails] = [await open(session), new Queue(session, '/mails', { codec: text })];
+  await rejection(map.transaction(() => void mails.put('wrong'))).toThrow('/map: a write was started inside');
   await sim.run(map.transaction((tx) => tx.put(mails, 'right')).then(() => mails.put('right')));
-  expect(warnings).toEqual([]);
-  await sim.run(map.transaction(() => void mails.put('wrong')));
-  await sim.run(new SharedValue(session, '/value', { codec: int, initial: 0 }).update(() => mails.put('wrong') && 1));
-  expect(warnings).toEqual(
-    ['/map', '/value'].map((path) => expect.stringMatching(`^${path}: a write was started inside`)),
-  );
-  await sim.until(() => jobs().length === 4);
+  expect(jobs()).toEqual(['right', 'right']);
 });
 
 describe('a deadline', () => {

@@ -14,23 +14,20 @@ let map: recipes.SharedMap<string>;
 let queue: recipes.Queue<string>;
 
 beforeAll(async () => {
-  vi.spyOn(process, 'emitWarning').mockImplementation(warnings);
-  node = await createEnsembleNode({ storage: memoryStorage() });
+  const logger = (level: string, message: string) => level === 'warn' && warnings(message);
+  node = await createEnsembleNode({ storage: memoryStorage(), logger });
   ({ session } = node);
   map = await SharedMap.open(node, '/map', { codec });
   queue = new Queue(session, '/queue', { codec });
   queue.on('deadLetter', () => {});
 });
 
-afterAll(async () => {
-  await node.stop();
-  vi.restoreAllMocks();
-});
+afterAll(() => node.stop());
 
 async function warningsOf(call: () => unknown): Promise<string[]> {
   warnings.mockClear();
   await call();
-  return warnings.mock.calls.map(([message]) => message);
+  return warnings.mock.calls.flat();
 }
 
 const aborted = { signal: AbortSignal.abort() };
@@ -51,7 +48,6 @@ const CALLS: Record<string, (options: object) => unknown> = {
   'queue.remove': (options) => queue.remove('a', options),
   'queue.counts': (options) => queue.counts(options),
   'queue.work': (options) => queue.work(() => {}, { ...aborted, ...options }),
-  'delivery.release': async (options) => (await queue.put('a').then(() => queue.take())).release(options),
   'SharedMap.open': async (options) => (await SharedMap.open(node, '/map', { codec, ...options })).close(),
   'map.set': (options) => map.set('a', 'b', options),
   'map.trySet': (options) => map.trySet('a', 'b', undefined, options),
@@ -60,6 +56,7 @@ const CALLS: Record<string, (options: object) => unknown> = {
   'map.delete': (options) => map.delete('a', options),
   'map.transaction': (options) => map.transaction(() => {}, options),
   'tx.set': (options) => map.transaction((tx) => tx.set('a', 'b', options)),
+  'tx.delete': (options) => map.transaction((tx) => tx.delete('a', options)),
   'tx.put': (options) => map.transaction((tx) => tx.put(queue, 'a', options)),
   Schedule: (options) => new Schedule(session, '/job', { every: 1000, ...options }),
   'schedule.run': (options) => new Schedule(session, '/job', { every: 1000 }).run(() => {}, { ...aborted, ...options }),
@@ -83,17 +80,40 @@ const CALLS: Record<string, (options: object) => unknown> = {
   'session.sync': (options) => session.sync('/', options),
   'session.watch': (options) => session.watch('/', () => {}, options)(),
   'an operation': (options) => session.multi([{ type: 'check', path: '/', ...options }]),
+  'node.changes': (options) => node.changes('/', options),
+  'node.tree.reached': (options) => node.tree.reached(0n, options),
   'node.sync': (options) => node.sync(options),
   lineLogger: (options) => lineLogger(options),
 };
 
-test.each(Object.entries(CALLS))('%s warns once of an unknown option', async (name, call) => {
-  const option = `of_${name.replaceAll(/\W/g, '_')}`;
-  expect(await warningsOf(() => call({ [option]: undefined }))).toEqual([]);
-  expect(await warningsOf(() => call({ [option]: 1 }))).toEqual([
-    expect.stringContaining(`ignores the option ${option}: its options are `),
-  ]);
-  expect(await warningsOf(() => call({ [option]: 1 }))).toEqual([]);
+/** Expects the call to fail without a write, and returns the message. */
+async function refusalOf(call: () => unknown): Promise<string> {
+  const before = await node.sync();
+  const error = await (async () => call())().then(
+    () => undefined,
+    (thrown) => thrown,
+  );
+  expect(error).toMatchObject({ code: 'BAD_ARGUMENTS', outcome: 'not-done' });
+  expect(await node.sync()).toEqual(before);
+  return error.message;
+}
+
+test.each(Object.entries(CALLS))('%s refuses an unknown option and an undefined condition', async (_, call) => {
+  expect(await refusalOf(() => call({ colour: 'red' }))).toContain('has no option colour');
+  expect(await refusalOf(() => call({ fence: undefined }))).toMatch(/fence is undefined|has no option fence/);
+  expect(await refusalOf(() => call({ version: undefined }))).toMatch(/version is undefined|has no option version/);
+  await call({ colour: undefined });
+});
+
+test('a hold or a delivery is refused as the options, and a delivery stays held after a refusal', async () => {
+  await using hold = await new Lock(session, '/lock').acquire();
+  await queue.put('a');
+  await using job = await queue.take();
+  for (const fence of [hold, job])
+    expect(await refusalOf(() => map.set('a', 'c', fence))).toMatch(/has no option .*fence$/);
+  expect(await refusalOf(() => job.release({ delayMs: 5 }))).toContain('the closest match is delay');
+  expect(await refusalOf(() => job.setAside('spam'))).toContain('throw it from the handler of work');
+  await job.done();
 });
 
 test.each([
@@ -101,11 +121,18 @@ test.each([
   [() => queue.put('a', { attempts: 1 }), 'pass it to work'],
   [() => map.set('a', 'b', { version: '1' }), 'use trySet'],
   [() => map.set('a', 'b', { EX: 1 }), 'use ttl, in ms'],
-  [async () => (await queue.put('a').then(() => queue.take())).setAside('spam'), 'throw it from the handler of work'],
+  [() => queue.put('a', { jobId: 'a' }), 'it is called id'],
+  [() => queue.putAll(['a'], { id: 'a' }), 'call put for each element'],
+  [() => queue.work(() => {}, { maxAttempts: 1 }), 'the closest match is attempts'],
+  [() => new Schedule(session, '/job', { cron: '@daily', timezone: 'UTC' }), 'the closest match is timeZone'],
+  [() => new Schedule(session, '/job', { every: 5 }).run(() => {}, { timeout: 5 }), 'pass it to the constructor'],
+  [() => map.set('a', 'b', { fence: undefined }), '...(fence && { fence })'],
+  [() => map.transaction((tx) => tx.set('a', 'b', { fence: {} })), 'pass it to transaction()'],
+  [() => node.changes('/', {}, () => {}), 'for await'],
   [() => map.set('a', 'b', { TTL: 1 }), 'the closest match is ttl,'],
   [() => session.setData('/', '', { fence: {} }), 'only the writes of recipes take it'],
-])('the warning says what to do instead (%#)', async (call, advice) => {
-  expect(await warningsOf(call)).toEqual([expect.stringContaining(advice)]);
+])('the error says what to do instead (%#)', async (call, advice) => {
+  expect(await refusalOf(call)).toContain(advice);
 });
 
 test.each([

@@ -164,14 +164,15 @@ it.each(['cold', 'warm'])(
     const operator = await sim.openSession(1);
     const value = await shared(path, json<number>(), 0);
     await (state === 'warm' ? sim.run(value.set(5)) : operator.create(path, '5'));
-    let isReplaced = false;
+    let started!: () => void;
+    const replaced = new Promise<void>((resolve) => (started = resolve)).then(async () => {
+      await operator.deleteTree(path);
+      await operator.create(path, '1000');
+      if (state === 'warm') await operator.setData(path, '1000');
+    });
     const result = value.update(async (old) => {
-      if (!isReplaced) {
-        isReplaced = true;
-        await operator.deleteTree(path);
-        await operator.create(path, '1000');
-        if (state === 'warm') await operator.setData(path, '1000');
-      }
+      started();
+      await replaced;
       return old + 1;
     });
     expect(await sim.run(result)).toBe(1001);

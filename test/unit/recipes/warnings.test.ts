@@ -76,7 +76,7 @@ const losses: [name: string, event: string, warning: string, loss: Loss][] = [
   [
     'a map',
     'unreadable',
-    'omits the key "a"',
+    'cannot read the key "a"',
     async (listen) => {
       listen(await SharedMap.open(session, PATH, { codec: json() }));
       for (const key of ['a', 'b']) await session.create(`${PATH}/${key}`, '{');
@@ -184,7 +184,7 @@ describe.each(losses)('%s with the event %s', (_, event, warning, loss) => {
 it('warns of the entries that a map cannot read when it opens', async () => {
   for (const key of ['a', 'b']) await sim.run(session.create(`${PATH}/${key}`, '{'));
   await sim.run(SharedMap.open(session, PATH, { codec: json() }));
-  expect(warnings).toEqual([expect.stringContaining('omits 2 of its entries')]);
+  expect(warnings).toEqual([expect.stringContaining('cannot read 2 of its entries')]);
 });
 
 it('warns of an element that is left to other consumers', async () => {

@@ -39,6 +39,6 @@ function request(
     return session.create(path, data, { signal, mode, acl, ttl }).then((created) => [{ type, ...created }]);
   }
   if (operations.length === 1 && first.type === 'delete')
-    return session.delete(first.path, { signal, version: first.version }).then(() => [{ type: 'delete' }]);
+    return session.delete(first.path, { signal, version: first.version ?? -1 }).then(() => [{ type: 'delete' }]);
   return session.multi(operations, { signal });
 }

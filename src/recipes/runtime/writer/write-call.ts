@@ -2,10 +2,9 @@ import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { explainAbort, Wait, type WaitSubject } from '../../../client/kept/wait.ts';
 import { currentPayer } from '../../../client/session/announcements.ts';
-import { ANY_WAIT, checkOptions } from '../../../client/session/call-options.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, onAbort, unlistenToAbort } from '../../../io/async/abort.ts';
-import { countWrite, type Fence, fencedError, fenceIn, type WriteOptions } from '../fence.ts';
+import { countWrite, type Fence, fencedError, fenceOf, type WriteOptions } from '../fence.ts';
 import { currentCheck } from '../job.ts';
 import type { Key } from './lane.ts';
 
@@ -65,22 +64,20 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   #ended: ((wasCancelled: boolean) => void) | undefined;
   #tellFence: ((error?: unknown) => void) | undefined;
 
-  /** Throws BAD_ARGUMENTS. */
+  /** The recipe has checked the `options`, except for the value of the fence. Throws BAD_ARGUMENTS. */
   constructor(
     readonly write: Write,
     subject: WaitSubject,
     options?: WriteOptions,
   ) {
-    const { usage = ANY_WAIT, path, source } = subject;
-    const checked = options === undefined ? undefined : checkOptions(usage, options, path, source);
-    this.fence = checked && fenceIn(checked, source, path);
+    this.fence = fenceOf(options?.fence, subject.path);
     this.check = write.isBackground ? write.check : currentCheck(this.fence);
     this.payer = write.isBackground ? undefined : (this.fence?.payer ?? currentPayer()?.path);
     this.key = write.key;
     this.isAlone = write.isAlone === true;
     this.#subject = subject;
-    this.#signal = checked?.signal;
-    this.#timeout = checked?.timeout;
+    this.#signal = options?.signal;
+    this.#timeout = options?.timeout;
     this.result = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;

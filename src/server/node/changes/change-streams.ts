@@ -11,7 +11,6 @@ import { ChangeStream, type StreamHost } from './change-stream.ts';
 import { checkedPosition } from './position.ts';
 
 /** With another name for `since`, a consumer would get a copy at each start and never notice. */
-const OPTIONS = ['since', 'copyIfLost', 'signal'];
 const NONE: readonly string[] = [];
 
 /** The change streams of a node, and the events of the replica that they need. */
@@ -33,8 +32,6 @@ export class ChangeStreams {
   open(path: string, options: ChangesOptions | undefined): AsyncIterableIterator<ChangeSet> {
     const root = outer(checkedPath(path));
     checkOptions(USAGES.changes, options, path);
-    const unknown = Object.keys(options ?? {}).find((name) => !OPTIONS.includes(name));
-    if (unknown !== undefined) throw badArgument(`${unknown} is not an option, only ${OPTIONS.join(', ')}`, path);
     const { since = null, copyIfLost = null } = options ?? {};
     if (copyIfLost !== null && typeof copyIfLost !== 'boolean')
       throw badArgument(`copyIfLost must be true or false, not ${show(copyIfLost)}`, path);

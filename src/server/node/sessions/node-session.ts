@@ -6,12 +6,16 @@ import type { Watcher, WatchKind, WatchOptions } from '../../../api/watches.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { frozenZxid, ZXID_NONE } from '../../../base/model/zxid.ts';
 import { detached } from '../../../base/util/detached.ts';
+import { losslessJson } from '../../../base/util/lossless-json.ts';
 import { SessionLoop } from '../../../client/kept/kept-session.ts';
 import { isUnusable } from '../../../client/kept/session-state.ts';
+import { checkOptions } from '../../../client/session/call-options.ts';
 import { overloaded, untilAborted } from '../../../client/session/calls.ts';
 import { copyOfData } from '../../../client/session/copies.ts';
 import { signalOf, withDeadline } from '../../../client/session/deadline.ts';
 import type { GuardedEmitter } from '../../../client/session/listeners.ts';
+import { refusedWrite } from '../../../client/session/repeatable.ts';
+import { SESSION_WRITES, USAGES } from '../../../client/session/usages.ts';
 import { WatchOwner, watchOf } from '../../../client/session/watch-owner.ts';
 import type { AbandonedSessions } from './abandoned.ts';
 import type { Sessions } from './sessions.ts';
@@ -22,17 +26,7 @@ type CallName = {
 }[keyof Session];
 
 /** The calls for which a shutdown waits even if no session is open yet. */
-const WRITES = new Set<CallName>([
-  'create',
-  'createPath',
-  'delete',
-  'deleteTree',
-  'set',
-  'setData',
-  'setAcl',
-  'multi',
-  'call',
-]);
+const WRITES = new Set<CallName>(SESSION_WRITES);
 
 /** See `NodeSession`. It does not compile if it lacks a member of a session. */
 export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof KeptSession> {
@@ -144,12 +138,12 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
   // ---- closing ----
 
   override async close(options?: CallOptions): Promise<void> {
-    const signal = signalOf(options, this.#sessions.clock, this);
+    const signal = signalOf(checkOptions(USAGES.close, options), this.#sessions.clock, this);
     await untilAborted(super.close(), signal);
   }
 
   async detach(options?: CallOptions): Promise<void> {
-    const signal = signalOf(options, this.#sessions.clock, this);
+    const signal = signalOf(checkOptions(USAGES.detach, options), this.#sessions.clock, this);
     await untilAborted(this.#detach(), signal);
   }
 
@@ -196,6 +190,7 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
 
   /** `optionsAt` is the position of the call's options among its arguments. */
   #forward<N extends CallName>(name: N, optionsAt: number): Session[N] {
+    const isWrite = WRITES.has(name);
     const forwarded = async (...args: unknown[]): Promise<unknown> => {
       const { current } = this;
       if (current !== undefined && !isUnusable(current)) {
@@ -205,11 +200,12 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
       const copies = args.map((arg, i) => (name === 'call' && i === 1 ? copyOfJson(arg) : copyOfArgument(arg)));
       const options = withDeadline(copies[optionsAt] as CallOptions | undefined, this.#sessions.clock, this);
       copies[optionsAt] = options;
-      const finished = WRITES.has(name) ? this.#sessions.drain.enterWrite() : undefined;
+      const finished = isWrite ? this.#sessions.drain.enterWrite() : undefined;
       const call = (session: Session): Promise<unknown> => Reflect.apply(session[name], session, copies);
       return this.#whenOpen(call, options?.signal).finally(finished);
     };
-    return ((...args: unknown[]) => forwarded(...args).catch(this.#rethrow)) as Session[N];
+    return ((...args: unknown[]) =>
+      (isWrite && refusedWrite()) || forwarded(...args).catch(this.#rethrow)) as Session[N];
   }
 
   /** A call of several steps finds its session closed if a shutdown comes between them. */
@@ -253,7 +249,7 @@ function copyOfArgument(value: unknown): unknown {
 /** A value that is not JSON stays as it is, for the session to reject. */
 function copyOfJson(value: unknown): unknown {
   try {
-    return JSON.parse(JSON.stringify(value));
+    return JSON.parse(losslessJson(value));
   } catch {
     return value;
   }

@@ -9,7 +9,7 @@ import { frozenLong, frozenZxid } from '../../../base/model/zxid.ts';
 import { octetsFromBytes, octetsFromText } from '../../../base/util/bytes.ts';
 import type { MemoryAccount } from '../../../base/util/memory-account.ts';
 import type { Access } from '../../../client/session/access.ts';
-import { checkedList, checkedPath, checkedPrefix, checkedString } from '../../../client/session/arguments.ts';
+import { checkedPath, checkedPrefix, checkedString } from '../../../client/session/arguments.ts';
 import type { Audit } from '../../../client/session/audit.ts';
 import { type Authentication, namesOf } from '../../../client/session/authentication.ts';
 import { BaseSession, DETACHED, TAKEN_OVER } from '../../../client/session/base-session.ts';
@@ -25,7 +25,7 @@ import {
 } from '../../../client/session/calls.ts';
 import type { Drain } from '../../../client/session/drain.ts';
 import type { ListenerErrors } from '../../../client/session/listeners.ts';
-import { checkSize, sizeBound } from '../../../client/session/operations.ts';
+import { checkSize, readOperations, sizeBound } from '../../../client/session/operations.ts';
 import { sessionPassword } from '../../../client/session/session-id.ts';
 import { USAGES } from '../../../client/session/usages.ts';
 import { WatchOwner } from '../../../client/session/watch-owner.ts';
@@ -35,6 +35,7 @@ import type { Clock } from '../../../seams/clock.ts';
 import type { Logger } from '../../../seams/logger.ts';
 import type { Random } from '../../../seams/random.ts';
 import { copyOfAcl } from '../../../tree/acl.ts';
+import { modeOf, type ZnodeMode } from '../../../tree/create-mode.ts';
 import { CONFIG_PATH, EMBARGO_PATH, inner } from '../../../tree/paths.ts';
 import type { TxnResult } from '../../../tree/tree.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
@@ -370,9 +371,17 @@ export class LocalSession extends BaseSession {
     });
   }
 
+  readMode(path: string, options: CallOptions): Promise<ZnodeMode> {
+    return this.runLocally(USAGES.set, path, options, () => {
+      this.#requirePermission(path, Perms.READ);
+      const { table } = this.#host.control.tree;
+      return modeOf(table.words(table.find(inner(path))));
+    });
+  }
+
   multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]> {
     try {
-      const copy = checkedList('multiRead', operations).map(({ type, path }) => ({ type, path: checkedString(path) }));
+      const copy = readOperations(operations).map(({ type, path }) => ({ type, path: checkedString(path) }));
       return this.runLocally(USAGES.multiRead, '', options, () => copy.map((operation) => this.#readOne(operation)));
     } catch (error) {
       return Promise.reject(error);

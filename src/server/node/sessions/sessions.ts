@@ -10,7 +10,6 @@ import type { Access } from '../../../client/session/access.ts';
 import { checkedTimeout } from '../../../client/session/arguments.ts';
 import type { Audit } from '../../../client/session/audit.ts';
 import type { Authentication } from '../../../client/session/authentication.ts';
-import { checkOptions } from '../../../client/session/call-options.ts';
 import { abortError, notServing, overloaded, stoppedError } from '../../../client/session/calls.ts';
 import { checkedDefaultAcl } from '../../../client/session/default-acl.ts';
 import { Drain } from '../../../client/session/drain.ts';
@@ -20,7 +19,6 @@ import { ReadyCalls } from '../../../client/session/ready.ts';
 import { checkedSession } from '../../../client/session/saved-session.ts';
 import { isSessionPassword } from '../../../client/session/session-id.ts';
 import { fail } from '../../../client/session/settling.ts';
-import { USAGES } from '../../../client/session/usages.ts';
 import type { Watches } from '../../../client/session/watches.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
 import type { Clock } from '../../../seams/clock.ts';
@@ -173,7 +171,6 @@ export class Sessions implements SessionHost, SessionHolder {
   // ---- opening ----
 
   open(options: SessionOptions | undefined): Promise<LocalSession> {
-    checkOptions(USAGES.openSession, options);
     checkedCopy(options ?? {}, SESSION_RULES, this.#warn);
     const signal = options?.signal;
     // This error ends a kept session, which would otherwise retry for ever.

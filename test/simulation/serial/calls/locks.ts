@@ -68,10 +68,9 @@ async function reveal(caller: Caller, value: string): Promise<void> {
 
 /** Replaces a key under a lock that all callers share. The holder can release the lock before its write has ended. */
 export async function underLock(caller: Caller): Promise<void> {
-  const [[map], value] = [caller.maps, caller.unique()];
+  const value = caller.unique();
   const hold = await guardOf(caller).acquire();
   const fence = fenceOf(caller, hold);
-  if (caller.copies.has(map)) await map.sync();
   const writing = replace(caller, value, fence);
   await (caller.chance.chance(0.5) ? writing : Promise.race([writing, caller.pause()]));
   await Promise.all([release(caller, hold, fence), writing]);
@@ -84,7 +83,7 @@ export async function underLock(caller: Caller): Promise<void> {
  */
 export async function inJob(caller: Caller): Promise<void> {
   const { instance, stage, chance } = caller;
-  const [[map], value] = [caller.maps, caller.unique()];
+  const value = caller.unique();
   const queue = new Queue(instance.session, `${stage.root}/jobs-${instance.name}`, { codec: text });
   await queue.put(value).catch((error) => stage.mix.endsSessions || Promise.reject(error));
   await using job = (await queue.tryTake()) as ElementDelivery<string> | undefined;
@@ -95,7 +94,6 @@ export async function inJob(caller: Caller): Promise<void> {
     .catch((error) => (job.signal.aborted ? undefined : Promise.reject(error)));
   if (hold === undefined) return;
   const fence = { ...fenceOf(caller, hold), hold: undefined };
-  if (caller.copies.has(map)) await map.sync();
   const limit = new AbortController();
   if (chance.chance(0.5)) void caller.pause().then(() => limit.abort('the job has timed out'));
   let writing: Promise<unknown> | undefined;

@@ -113,7 +113,7 @@ it.each([
   [AbortSignal.abort(), /not an AbortSignal/],
   [{ signal: new AbortController() }, /must be an AbortSignal/],
   [{ timeout: '500' }, /must be a non-negative number/],
-  [{ timeoutMs: 500 }, /is called timeout, not timeoutMs/],
+  [{ timeoutMs: 500 }, /no option timeoutMs: the closest match is timeout/],
 ])('rejects wait options that it would ignore: %o', async (options, message) => {
   await using kept = keepSession(() => new Promise(() => {}), { clock: sim.clock });
   await expect(kept.ready(options as never)).rejects.toMatchObject({

@@ -356,7 +356,7 @@ const FOREIGN_CALLS: readonly [call: (s: Session, path: string) => unknown, righ
   [(s, path) => s.create(`${path}/e`, 'x', OPEN_ACL as never), "{ mode: 'ephemeral' }"],
   [(s, path) => s.create(`${path}/e`, 'x', { ephemeral: true } as never), "{ mode: 'ephemeral' }"],
   [(s, path) => s.create(`${path}/e`, 'x', { flags: 1 } as never), "{ mode: 'ephemeral' }"],
-  [(s, path) => s.multi([{ type: 'create', path: `${path}/e`, sequence: true } as never]), "{ mode: 'ephemeral' }"],
+  [(s, path) => s.multi([{ type: 'create', path: `${path}/e`, sequence: true } as never]), "mode: 'ephemeral' }"],
   [(s, path) => s.multi([{ type: 'delete', path }], (() => {}) as never), '{ signal }'],
   [(s, path) => s.multi({ type: 'delete', path } as never), 'a list of operations'],
   [(s) => s.multi([null as never]), 'must be an object'],
@@ -388,16 +388,37 @@ const ARGUMENTS: Record<string, Case> = {
       expect(said, String(call)).toMatch(/^BAD_ARGUMENTS not-done /);
       expect(said, String(call)).toContain(right);
     }
-    expect(await refusal(() => open(3000 as never))).toMatch(/^BAD_ARGUMENTS not-done .*\{ timeout: 10_000 \}/);
+    expect(await refusal(() => open(3000 as never))).toMatch(/^BAD_OPTIONS not-done .*must be an object/);
     expect((await session.getData(base)).stat).toMatchObject({ version: 0, aversion: 0, numChildren: 0 });
   },
-  'options may be null, carry more than a call needs, and switch a watch or signal off': async ({ session, base }) => {
-    const { stat } = await session.getData(base, { watch: false, signal: null } as never);
-    // A Stat has the version that it was read with.
-    expect((await session.setData(base, 'x', stat)).version).toBe(1);
-    expect((await failureOf(session.setData(base, 'y', stat))).code).toBe('BAD_VERSION');
-    await session.create(`${base}/e`, null, { mode: 'ephemeral', ephemeral: true, retries: 3 } as never);
-    await session.create(`${base}/p`, null, { ephemeral: false, flags: 0 } as never);
+  'an unknown option or an undefined version is refused': async ({ session, base }) => {
+    const znode = await session.getData(base);
+    const calls: [() => unknown, string][] = [
+      [() => session.setData(base, 'x', { version: undefined }), 'version is undefined'],
+      [() => session.delete(base, { version: undefined }), 'version is undefined'],
+      [() => session.setAcl(base, READ_ACL, { version: undefined }), 'version is undefined'],
+      [() => session.multi([{ type: 'delete', path: base, version: undefined }]), 'version is undefined'],
+      [() => session.multi([{ type: 'delete', path: base, data: 'x' } as never]), 'no option data'],
+      [() => session.multiRead([{ type: 'getData', path: base, watch() {} } as never]), 'no option watch'],
+      [() => session.multiRead([{ type: 'exists', path: base } as never]), 'unknown operation "exists"'],
+      [() => session.setData(base, 'x', znode as never), '{ version: 3 }'],
+      [() => session.setData(base, 'x', znode.stat), '{ version: 3 }'],
+      [() => session.setData(base, 'x', session.exists(base) as never), 'not a promise'],
+      [() => session.deleteTree(base, { version: 7 } as never), 'no option version'],
+      [() => session.createPath(`${base}/a/b`, '', { acls: READ_ACL } as never), 'the closest match is acl'],
+      [() => session.close({ timeoutMs: 1 } as never), 'the closest match is timeout'],
+    ];
+    for (const [call, problem] of calls) {
+      const said = await refusal(call);
+      expect(said, String(call)).toMatch(/^BAD_ARGUMENTS not-done /);
+      expect(said, String(call)).toContain(problem);
+    }
+    expect((await session.getData(base)).stat).toEqual(znode.stat);
+  },
+  'options may be null or undefined, and switch a watch or signal off': async ({ session, base }) => {
+    await session.getData(base, { watch: false, signal: null, timeout: null } as never);
+    await session.create(`${base}/e`, null, { mode: 'ephemeral', acl: undefined, retries: undefined } as never);
+    await session.create(`${base}/p`, null, { mode: undefined });
     expect(await session.getEphemerals(base, null as never)).toEqual([`${base}/e`]);
     await session.delete(`${base}/p`, null as never);
   },
@@ -686,7 +707,7 @@ const SETS: Record<string, Case> = {
     const path = `${base}/a/b/c`;
     expect(await session.set(path, 'one')).toEqual({ created: true });
     expect((await session.getData(path)).stat.version).toBe(0);
-    expect(await session.set(path, 'two', { mode: 'ephemeral' })).toEqual({ created: false });
+    expect(await session.set(path, 'two', { mode: 'persistent' })).toEqual({ created: false });
     const znode = await session.getData(path);
     expect([znode.text(), znode.stat.version, znode.stat.ephemeralOwner.isZero()]).toEqual(['two', 1, true]);
     await session.set(`${base}/e`, null, { mode: 'ephemeral', acl: READ_ACL });
@@ -694,6 +715,72 @@ const SETS: Record<string, Case> = {
     expect(await refusal(() => session.set(`${base}/e`, 'x'))).toMatch(/^NO_AUTH not-done /);
     for (const options of [{ version: 0 }, { mode: 'persistentSequential' }, { timeout: -1 }, 3])
       expect(await refusal(() => session.set(path, '', options as never))).toMatch(/^BAD_ARGUMENTS not-done /);
+  },
+  'set refuses a mode or an owner that the znode lacks': async ({ session, other, base }) => {
+    const modes = ['persistent', 'ephemeral'] as const;
+    for (const mode of modes) await session.create(`${base}/${mode}`, 'old', { mode });
+    await other.create(`${base}/foreign`, 'old', { mode: 'ephemeral' });
+    for (const [name, mode] of [
+      ['persistent', 'ephemeral'],
+      ['persistent', 'container'],
+      ['ephemeral', 'persistent'],
+      ['foreign', 'ephemeral'],
+    ] as const) {
+      expect(await refusal(() => session.set(`${base}/${name}`, 'new', { mode }))).toMatch(/^NODE_EXISTS not-done /);
+      expect((await session.getData(`${base}/${name}`)).text()).toBe('old');
+    }
+    for (const mode of modes) expect(await session.set(`${base}/${mode}`, 'new', { mode })).toEqual({ created: false });
+    await other.close();
+    expect(await session.set(`${base}/foreign`, 'new', { mode: 'ephemeral' })).toEqual({ created: true });
+  },
+  'set refuses an ACL that the znode lacks': async ({ open, base }) => {
+    const owner = await open();
+    await owner.addAuth('digest', 'owner:4f7a1c');
+    await owner.create(`${base}/open`, 'old');
+    expect(await refusal(() => owner.set(`${base}/open`, 'key', { acl: CREATOR_ALL_ACL }))).toMatch(
+      /^NODE_EXISTS not-done /,
+    );
+    expect((await owner.getData(`${base}/open`)).text()).toBe('old');
+    // Without ADMIN permission a client cannot see the hashes.
+    const withoutAdmin = [{ perms: 3, scheme: 'auth', id: '' }, ...READ_ACL];
+    for (const [name, acl] of Object.entries({ own: CREATOR_ALL_ACL, shared: withoutAdmin }))
+      for (const created of [true, false])
+        expect(await owner.set(`${base}/${name}`, 'key', { acl })).toEqual({ created });
+    const { acl } = await owner.getAcl(`${base}/own`);
+    expect(await owner.set(`${base}/own`, 'key', { acl })).toEqual({ created: false });
+    for (const wanted of [withoutAdmin, [{ ...acl[0], id: 'owner:another' }]])
+      expect(await refusal(() => owner.set(`${base}/own`, 'key', { acl: wanted }))).toMatch(/^NODE_EXISTS /);
+    expect(await refusal(() => owner.set(`${base}/shared`, 'key', { acl: withoutAdmin.slice(0, 1) }))).toMatch(
+      /^NODE_EXISTS /,
+    );
+  },
+  'sets that share a transaction are refused one by one': async ({ session, base }) => {
+    const ephemeral = { mode: 'ephemeral' } as const;
+    const outcomes = (sets: Promise<unknown>[]) =>
+      Promise.all(
+        sets.map((set) =>
+          set.then(
+            () => 'set',
+            ({ code }) => code,
+          ),
+        ),
+      );
+    const set = (name: string, options?: object) => session.set(`${base}/${name}`, name, options);
+    expect(await outcomes([set('a'), set('b'), set('a', ephemeral), set('c', ephemeral)])).toEqual([
+      'set',
+      'set',
+      'NODE_EXISTS',
+      'set',
+    ]);
+    expect(await outcomes([set('a'), set('d'), set('d', ephemeral), set('c', ephemeral)])).toEqual([
+      'set',
+      'set',
+      'NODE_EXISTS',
+      'set',
+    ]);
+    await Promise.all([set('a'), set('c', ephemeral), set('e', ephemeral)]);
+    const [c, e] = await Promise.all(['c', 'e'].map((name) => session.exists(`${base}/${name}`)));
+    expect(c!.mzxid).toEqual(e!.mzxid);
   },
   'concurrent first sets all succeed, each exactly once': async ({ session, other, base, open }) => {
     const sessions = [session, other, await open(), await open()];

@@ -12,9 +12,9 @@ test('an empty password and a misspelt acl cause a warning', async () => {
   const { node, log } = await startServer({ saslUsers: { alice: '', bob: 'secret' } });
   const session = await node.openSession();
   await session.create('/a', '', { acl: READ_ACL });
-  await session.create('/b', '', { acls: READ_ACL } as never);
+  await expect(session.create('/b', '', { acls: READ_ACL } as never)).rejects.toThrow('closest match is acl');
   expect(log).toContainEqual(expect.stringMatching(/^warn .*"alice" is empty/));
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('option acl')]);
+  expect(warn).not.toHaveBeenCalled();
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { expect, it, onTestFinished, test, vi } from 'vitest';
+import { expect, it, test } from 'vitest';
 import { procedureRequest, procedureResult } from '../../../../src/client/session/procedures.ts';
 import {
   memoryStorage,
@@ -89,12 +89,8 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
   ['returns operations', returner([{ type: 'delete', path: '/a' }]), /can write only through its first argument$/],
   ['returns more than a result', returner({ operations: [], result: 1 }), /can write only through its first argument$/],
   ['writes an invalid path', (tx) => void tx.delete('a'), /invalid path: it does not begin with \/$/],
-  [
-    'returns a result that JSON cannot represent',
-    returner({ result: () => 1 }),
-    /cannot be serialised as JSON: it is a function$/,
-  ],
-  ['returns a result that JSON.stringify rejects', returner({ result: 1n }), /BigInt/],
+  ['returns a result that JSON cannot represent', returner({ result: () => 1 }), /cannot be sent: it is a function,/],
+  ['returns a result that JSON.stringify rejects', returner({ result: 1n }), /is a bigint/],
   ['writes too much', (tx) => void tx.set('/a', 'x'.repeat(1_048_576)), /exceed the limit of 1048575/],
   ['returns too large a result', returner({ result: 'x'.repeat(1_048_576) }), /exceeds the limit of 1048575/],
   [
@@ -205,14 +201,26 @@ it.each<[string, Procedure]>([
   expect(log).toEqual([]);
 });
 
-it('says how a procedure checks a version', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  expect(failureOf((tx) => tx.set('/a', 'b', { version: 0 }))).toMatch(/tx.set takes no version: .*tx.exists\(path\)/);
-  expect(leaderWith((tx) => void tx.delete('/a', { version: 0 })).call()).toMatchObject({
-    results: [{ type: 'delete' }],
+it.each(['set', 'delete', 'deleteTree'] as const)('tx.%s refuses a version, and says how to check one', (call) => {
+  const options = { version: 0 };
+  const told = failureOf((tx) => (call === 'set' ? tx.set('/a', 'b', options) : tx[call]('/a', options)));
+  expect(told).toMatch(/has no option version: .*tx.exists\(path\)/);
+});
+
+it('tx.set refuses a mode or an ACL that the znode lacks', () => {
+  expect(failureOf((tx) => tx.set('/a', 'b', { mode: 'container' }))).toMatch(/NODE_EXISTS .* the mode container/);
+  expect(failureOf((tx) => tx.set('/a', 'b', { acl: [{ perms: 1, scheme: 'world', id: 'anyone' }] }))).toMatch(
+    /another ACL/,
+  );
+  const twice = leaderWith((tx) => {
+    for (const data of ['1', '2']) tx.set('/new', data, { mode: 'container' });
   });
-  expect(warn.mock.calls.join()).toMatch(/tx.delete ignores the option version: .*tx.exists\(path\)/);
+  expect(twice.call()).toMatchObject({ results: [{ type: 'create' }, { type: 'setData' }] });
+});
+
+it('neither a result nor the details of a refusal lose content', () => {
+  expect(failureOf(() => ({ result: { seen: new Set([1]) } }))).toMatch(/its result .* "seen" is an instance of Set/);
+  expect(failureOf((tx) => tx.refuse('full', { limit: Number.POSITIVE_INFINITY }))).toMatch(/"limit" is Infinity/);
 });
 
 it('refuses requests from within a procedure, and the procedure with them', () => {

@@ -1,0 +1,82 @@
+import { MAX_JSON_DEPTH } from './json.ts';
+
+/*
+ * `JSON.stringify` never fails for what it cannot represent: it writes `null` or `{}`, or nothing. So a value must
+ * consist of strings, finite numbers, booleans, null, arrays, and objects that keep their content in enumerable
+ * properties. An object with `toJSON`, such as a `Date`, counts as what that returns. An undefined property is omitted,
+ * which no reader can tell.
+ */
+
+/** What is wrong with a part of a value, and the keys that lead to it. */
+interface Loss {
+  readonly what: string;
+  readonly keys: (string | number)[];
+}
+
+const SHOWN_KEYS = 8;
+
+const lost = (what: string, advice: string): Loss => ({
+  what: `is ${what}, which JSON would lose: ${advice}`,
+  keys: [],
+});
+
+/** Throws a TypeError for a value that JSON would not preserve. */
+export function losslessJson(value: unknown): string {
+  const loss = lossIn(value, 0);
+  if (loss === undefined) return JSON.stringify(value);
+  const { what, keys } = loss;
+  const path = keys.toReversed().slice(0, SHOWN_KEYS).join('.').slice(0, 200);
+  throw new TypeError(`${keys.length === 0 ? 'it' : `its property ${JSON.stringify(path)}`} ${what}`);
+}
+
+function lossIn(value: unknown, depth: number, isReplacement = false): Loss | undefined {
+  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return undefined;
+  if (typeof value === 'number')
+    return Number.isFinite(value) ? undefined : lost(String(value), 'use null or a string');
+  if (value === undefined) return lost('undefined', 'use null');
+  const { toJSON } = value as { readonly toJSON?: unknown };
+  if (typeof toJSON === 'function' && !isReplacement && !ArrayBuffer.isView(value)) {
+    const replacement: unknown = toJSON.call(value);
+    return replacement === null ? lost(`an invalid ${classOf(value)}`, 'use null') : lossIn(replacement, depth, true);
+  }
+  if (typeof value !== 'object') return lost(`a ${typeof value}`, 'omit it, or use String(value)');
+  if (depth >= MAX_JSON_DEPTH)
+    return { what: `refers to itself, or exceeds the limit of ${MAX_JSON_DEPTH} levels of nesting`, keys: [] };
+  if (Array.isArray(value)) {
+    for (let index = 0; index < value.length; index++) {
+      const loss = lossIn(value[index], depth + 1);
+      if (loss !== undefined) return below(index, loss);
+    }
+    return undefined;
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype && hidesContent(value))
+    return lost(`an instance of ${classOf(value)}`, adviceFor(value));
+  for (const key in value) {
+    const field = (value as Record<string, unknown>)[key];
+    const loss = field === undefined ? undefined : lossIn(field, depth + 1);
+    if (loss !== undefined && Object.hasOwn(value, key)) return below(key, loss);
+  }
+  return undefined;
+}
+
+function below(key: string | number, loss: Loss): Loss {
+  loss.keys.push(key);
+  return loss;
+}
+
+const classOf = (value: object): string => value.constructor?.name ?? 'a class';
+
+/** Every built-in class has a tag of its own. A database row has none, and neither has a class with only private fields. */
+function hidesContent(value: object): boolean {
+  const prototype: object | null = Object.getPrototypeOf(value);
+  // This also accepts the plain objects of another realm.
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return false;
+  return Object.prototype.toString.call(value) !== '[object Object]' || Object.keys(value).length === 0;
+}
+
+function adviceFor(value: object): string {
+  if ('then' in value) return 'await it first';
+  if ('byteLength' in value) return "use Buffer.from(bytes).toString('base64')";
+  if (Symbol.iterator in value) return 'use [...value] or Object.fromEntries(value)';
+  return 'message' in value ? 'use error.message' : 'copy its content into a plain object, or give it a toJSON method';
+}

@@ -1,0 +1,56 @@
+import { expectTypeOf } from 'vitest';
+import type { EnsembleNode } from '../../../src/index.ts';
+import { type Codec, json, Queue, SharedMap, SharedValue } from '../../../src/recipes/index.ts';
+
+/* `npm run check` compiles this directory. The exported functions are only compiled, never called. */
+
+interface Plain {
+  readonly id: string & { readonly brand: 'id' };
+  readonly tags?: readonly string[];
+  readonly extra: Record<string, unknown>;
+}
+
+interface Order {
+  readonly total: number;
+  readonly placed: Date;
+}
+
+type Stored = { readonly total: number; readonly placed: string };
+type Tree = string | Tree[] | { readonly [name: string]: Tree };
+
+export function plainTypesStay(): void {
+  expectTypeOf(json<Plain>()).toEqualTypeOf<Codec<Plain>>();
+  expectTypeOf(json<Tree>()).toEqualTypeOf<Codec<Tree>>();
+  expectTypeOf(json<number | null>()).toEqualTypeOf<Codec<number | null>>();
+  expectTypeOf(json()).toEqualTypeOf<Codec<unknown>>();
+}
+
+export async function typesAreInferred(node: EnsembleNode): Promise<void> {
+  const declared: Queue<Plain> = new Queue(node.session, '/a', { codec: json() });
+  expectTypeOf((await declared.take()).value).toEqualTypeOf<Plain>();
+  expectTypeOf(await SharedMap.open<Plain>(node, '/a', { codec: json() })).toEqualTypeOf<SharedMap<Plain>>();
+  new SharedValue<Plain | null>(node.session, '/a', { codec: json(), initial: null });
+}
+
+export async function aDateIsReadAsAString(node: EnsembleNode, order: Order): Promise<void> {
+  const map = await SharedMap.open(node, '/a', { codec: json<Order>() });
+  await map.set('a', order);
+  expectTypeOf(map.get('a')).toEqualTypeOf<Stored | undefined>();
+  expectTypeOf(
+    await map.update('a', (old = { total: 0, placed: '' }) => ({ ...old, total: 1 })),
+  ).toEqualTypeOf<Stored>();
+
+  const queue = new Queue(node.session, '/a', { codec: json<Order>() });
+  await queue.put(order);
+  await map.transaction((tx) => tx.put(queue, order));
+  expectTypeOf((await queue.take()).value).toEqualTypeOf<Stored>();
+
+  const value = new SharedValue(node.session, '/a', { codec: json<Order>(), initial: order });
+  expectTypeOf(await value.update((old) => old)).toEqualTypeOf<Stored>();
+
+  // @ts-expect-error: no Date is read.
+  await SharedMap.open<Order>(node, '/a', { codec: json() });
+}
+
+export const inGenericCode = <T>(node: EnsembleNode): Queue<T> =>
+  new Queue(node.session, '/a', { codec: json((value) => value as T) });

@@ -1,0 +1,96 @@
+import { runInNewContext } from 'node:vm';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { createEnsembleNode, type EnsembleNode, memoryStorage } from 'zab-ensemble';
+import { json, Queue, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
+
+let node: EnsembleNode;
+let map: SharedMap<unknown>;
+
+beforeAll(async () => {
+  node = await createEnsembleNode({ storage: memoryStorage(), procedures: { echo: (_, result) => ({ result }) } });
+  map = await SharedMap.open(node, '/map', { codec: json() });
+});
+afterAll(() => node.stop());
+
+class Secret {
+  readonly #pin = 1234;
+  get pin() {
+    return this.#pin;
+  }
+}
+
+class Row {
+  id = 7;
+  note = undefined;
+  save() {}
+}
+
+const nested = (depth: number): unknown => JSON.parse(`${'['.repeat(depth)}${']'.repeat(depth)}`);
+const circular: Record<string, unknown> = {};
+circular.self = circular;
+
+test.each<[string, unknown]>([
+  ['is NaN', Number.NaN],
+  ['is -Infinity', Number.NEGATIVE_INFINITY],
+  ['is a bigint', 1n],
+  ['is a function', () => {}],
+  ['is a symbol', Symbol('a')],
+  ['is undefined', [undefined]],
+  ['is an invalid Date', new Date('never')],
+  ['Error, which JSON would lose: use error.message', Object.assign(new Error('declined'), { code: 1 })],
+  ['TypeError', runInNewContext('new TypeError("declined")')],
+  ['Uint8Array, which JSON would lose: use Buffer.from', Uint8Array.of(1)],
+  ['Buffer', Buffer.of(1)],
+  ['ArrayBuffer', new ArrayBuffer(1)],
+  ['Headers, which JSON would lose: use [...value]', new Headers({ a: 'b' })],
+  ['URLSearchParams', new URLSearchParams('a=b')],
+  ['Map', new Map()],
+  ['RegExp', /a/],
+  ['Promise, which JSON would lose: await it first', Promise.resolve()],
+  ['Secret', new Secret()],
+  ['is NaN', { toJSON: () => ({ total: Number.NaN }) }],
+  ['refers to itself', circular],
+  ['exceeds the limit of 1000 levels', nested(100_000)],
+])('a value that %s is refused (%#)', async (problem, part) => {
+  const value = { order: [{ part }] };
+  const refusal = { code: 'BAD_ARGUMENTS', outcome: 'not-done', message: expect.stringContaining(problem) };
+  const checked = new Queue(node.session, '/queue', { codec: json((parsed) => parsed) });
+  for (const write of [map.set('lost', value), checked.put(value), node.session.call('echo', value)]) {
+    await expect(write).rejects.toMatchObject(refusal);
+    await expect(write).rejects.toThrow('its property "order.0.part');
+  }
+  expect(map.has('lost')).toBe(false);
+});
+
+test.each<[string, unknown, unknown]>([
+  ['a Date', new Date(0), '1970-01-01T00:00:00.000Z'],
+  ['a URL', new URL('https://example.com/'), 'https://example.com/'],
+  ['a row of a database', new Row(), { id: 7 }],
+  ['an error with toJSON', Object.assign(new Error(), { toJSON: () => ({ code: 1 }) }), { code: 1 }],
+  ['an object without a prototype', Object.create(null), {}],
+  ['an object of another realm', runInNewContext('({ a: [{}] })'), { a: [{}] }],
+  ['a value at the limit of nesting', nested(1000), nested(1000)],
+])('%s is stored', async (_, value, read) => {
+  await map.set('kept', value);
+  expect(JSON.stringify(map.get('kept'))).toBe(JSON.stringify(read));
+  expect(JSON.stringify((await node.session.call('echo', value)).result)).toBe(JSON.stringify(read));
+});
+
+test('one level past the limit is refused, and a map reads a deeper value that another writer has stored', async () => {
+  await expect(map.set('deep', nested(1001))).rejects.toThrow('exceeds the limit of 1000 levels');
+  await node.session.set('/map/deep', `${'['.repeat(20_000)}${']'.repeat(20_000)}`);
+  await map.sync();
+  expect(Array.isArray(map.get('deep'))).toBe(true);
+});
+
+test.each([
+  ['a predicate', json((value) => typeof value === 'string'), 'the check of json() returned true'],
+  ['an assertion', json(() => {}), 'the check of json() returned undefined'],
+  ['a codec without a result', { ...text, decode() {} }, 'decoded it as undefined'],
+])('%s is refused in every recipe', async (_, codec, problem) => {
+  await expect((await SharedMap.open(node, '/checked', { codec })).set('a', 'mail')).rejects.toThrow(problem);
+  await expect(new Queue(node.session, '/mails', { codec }).put('mail')).rejects.toThrow(problem);
+  await expect(new SharedValue(node.session, '/value', { codec, initial: '' }).set('mail')).rejects.toThrow(problem);
+  await node.session.set('/stored', '"mail"');
+  await expect(new SharedValue(node.session, '/stored', { codec, initial: '' }).get()).rejects.toThrow(problem);
+});
