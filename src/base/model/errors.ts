@@ -58,6 +58,7 @@ export type TlsFault =
  * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
  * - `ENDED_HOLD`: the hold to which a write or a new hold was tied has ended. Nothing was written or acquired.
+ * - `NOT_LOADED`: a mirror or a live list was read before its first load.
  * - `ABORTED`: the caller's AbortSignal aborted.
  * - `EXPIRED_HISTORY`: a change stream cannot continue without a gap.
  * - `EXPLICIT_REFUSAL`: a procedure refused the call. The error's `reason` is the application's own code.
@@ -77,6 +78,7 @@ export type ErrorCode =
   | 'ABORTED'
   | 'EXPIRED_HISTORY'
   | 'ENDED_HOLD'
+  | 'NOT_LOADED'
   | 'EXPLICIT_REFUSAL'
   | 'BAD_OPTIONS'
   | 'PORT_UNAVAILABLE'

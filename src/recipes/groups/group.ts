@@ -34,7 +34,7 @@ export class Group extends LiveList<Member> {
     this.#layout = layout;
   }
 
-  /** The members as last read, sorted by id. */
+  /** The members as last read, sorted by id. Throws NOT_LOADED until the first read, which `ready` awaits. */
   get members(): readonly Member[] {
     return this.items;
   }

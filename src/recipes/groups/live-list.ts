@@ -8,7 +8,7 @@ import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { withWaitOptions } from '../runtime/call.ts';
-import { refusal } from '../runtime/errors.ts';
+import { errorAt, refusal } from '../runtime/errors.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -52,6 +52,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
   #failure: unknown;
   #session: Session | undefined;
   #items: readonly Item[] = [];
+  #isLoaded = false;
   #isComplete = false;
   #isChanged = false;
   #isPublishing = false;
@@ -71,14 +72,20 @@ export abstract class LiveList<Item extends { readonly id: string }>
    */
   protected abstract read(name: string, znode: ZnodeData): Item | undefined;
 
-  /** The list as last read. */
+  /** The list as last read. Throws NOT_LOADED before the first read. */
   protected get items(): readonly Item[] {
-    return this.#items;
+    if (this.#isLoaded) return this.#items;
+    throw errorAt('NOT_LOADED', this.folder, 'the list has not loaded yet: write `await list.ready()` first');
   }
 
   /** Whether the list is up to date. False before the first read and while the session is suspended or cut off. */
   get isCurrent(): boolean {
     return this.#isComplete && !this.#closing.signal.aborted && isLive(this.#session);
+  }
+
+  /** Resolves when the list is up to date, and rejects like {@link when}. */
+  async ready(options?: WaitOptions): Promise<void> {
+    await this.when(() => true, options);
   }
 
   /**
@@ -195,7 +202,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
 
   #publish(): void {
     if (this.#closing.signal.aborted) return;
-    this.#isComplete = true;
+    this.#isComplete = this.#isLoaded = true;
     this.#failure = undefined;
     const before = this.#items;
     if (this.#isChanged) this.#items = this.#entries.items();

@@ -48,14 +48,14 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     this.#choice = choice;
   }
 
-  /** All instances as last read, sorted by id. */
+  /** All instances as last read, sorted by id. Throws NOT_LOADED until the first read, which `ready` awaits. */
   get instances(): readonly ServiceInstance<Payload>[] {
     return this.items;
   }
 
   /**
    * Picks an instance that is enabled and not avoided, or any enabled one if all are avoided. Returns undefined if
-   * there is none.
+   * there is none, and throws NOT_LOADED like {@link instances}.
    */
   choose(): ServiceInstance<Payload> | undefined {
     const now = this.clock.now();

@@ -67,8 +67,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     this.#completeAt = Math.max(this.#completeAt, this.#options.clock.now() - age);
   }
 
-  override get nodeCount(): number {
-    return this.#copy.tree.nodeCount;
+  protected get isLoaded(): boolean {
+    return this.#copy.isLoaded;
   }
 
   ready(options?: WaitOptions): Promise<void> {

@@ -35,8 +35,8 @@ export interface MirrorEvents {
 }
 
 /**
- * A live, local cache of a subtree. It has the same reads and paths as `node.tree`. Reads throw BAD_ARGUMENTS for a
- * path outside the subtree.
+ * A live, local cache of a subtree. It has the same reads and paths as `node.tree`. Reads throw NOT_LOADED until its
+ * first load, which `ready` awaits, and BAD_ARGUMENTS for a path outside the subtree.
  */
 export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, AsyncDisposable {
   /** The root of the subtree. It need not exist. */
@@ -48,10 +48,11 @@ export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, A
   readonly isCurrent: boolean;
   /**
    * The mirror has every change that was committed more than this many ms ago. Infinity before its first read. Over
-   * `connect` it refers to the state of the session's server, which can itself be behind.
+   * `connect` it counts from when the newest answered request was sent, and refers to the state of the session's
+   * server, which can itself be behind.
    */
   readonly staleness: number;
-  /** Resolves when the mirror is current, immediately if it already is. Until then a new mirror is empty. */
+  /** Resolves when the mirror is current, immediately if it already is. */
   ready(options?: WaitOptions): Promise<void>;
   /** Stops updating the mirror. The last state remains readable. */
   close(): Promise<void>;
@@ -64,6 +65,8 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   readonly path: string;
   /** Contains the subtree, and possibly more. */
   protected abstract readonly tree: TreeReader;
+  /** Whether `tree` has had the whole subtree. It stays true when the mirror falls behind or stops. */
+  protected abstract readonly isLoaded: boolean;
   readonly #prefix: string;
 
   constructor(source: object, path: string) {
@@ -90,8 +93,7 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   }
 
   get nodeCount(): number {
-    const below = this.tree.getAllChildrenNumber(this.path);
-    return below === undefined ? 0 : below + 1;
+    return (this.getAllChildrenNumber(this.path) ?? -1) + 1;
   }
 
   getData(path: string): ReturnType<TreeReader['getData']> {
@@ -119,6 +121,8 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   }
 
   #inside(path: string): string {
+    if (!this.isLoaded)
+      throw errorAt('NOT_LOADED', this.path, 'the mirror has not loaded yet: write `await mirror.ready()` first');
     if (path === this.path || (typeof path === 'string' && path.startsWith(this.#prefix))) return path;
     if ((checkedPath(path) || '/') === this.path) return path;
     throw errorAt('BAD_ARGUMENTS', path, `the path is outside the mirrored subtree ${this.path}`);

@@ -19,6 +19,7 @@ export class NodeMirror extends MirrorView {
   readonly #stopContact: () => void;
   readonly #waiters = new Waiters();
   #isClosed = false;
+  #hasServed = false;
   /** What the last event said. */
   #wasCurrent: boolean;
 
@@ -40,6 +41,11 @@ export class NodeMirror extends MirrorView {
 
   get staleness(): number {
     return internalsOf(this.#node).contact?.staleness ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** A replica that has never served has no bound on its staleness. */
+  protected get isLoaded(): boolean {
+    return (this.#hasServed ||= this.#node.serving || Number.isFinite(this.staleness));
   }
 
   ready(options?: WaitOptions): Promise<void> {

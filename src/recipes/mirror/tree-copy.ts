@@ -30,9 +30,9 @@ const isSameLeaf = (a: Stat, b: Stat): boolean =>
 export class TreeCopy {
   readonly #root: string;
   /** The subtree only, without its ancestors. */
-  readonly #tree = new ZnodeTree({ blank: true });
-  /** Empty until the whole subtree has been read. */
-  #shown = new ZnodeTree({ blank: true });
+  readonly tree = new ZnodeTree({ blank: true });
+  /** Whether the whole subtree has been read. Until then the tree has only a part of it. */
+  isLoaded = false;
   /** Znodes that were read since the last `apply`. Null stands for one that does not exist. */
   #draft = new Map<string, ZnodeData | null>();
 
@@ -40,33 +40,28 @@ export class TreeCopy {
     this.#root = inner(root);
   }
 
-  /** The visible state. */
-  get tree(): ZnodeTree {
-    return this.#shown;
-  }
-
   /** Whether a znode is known to exist, in the visible state or the draft. */
   has(path: string): boolean {
     const draft = this.#draft.get(inner(path));
-    return draft === undefined ? this.#tree.has(path) : draft !== null;
+    return draft === undefined ? this.tree.has(path) : draft !== null;
   }
 
   /** Names of the children that had been read before the last `apply`. */
   childrenOf(path: string): readonly string[] {
-    return this.#tree.getChildren(path) ?? [];
+    return this.tree.getChildren(path) ?? [];
   }
 
   found(path: string, znode: ZnodeData): void {
-    const known = this.#tree.exists(path);
+    const known = this.tree.exists(path);
     // A scan finds most znodes unchanged, and `apply` would have to pass them all in one turn.
     if (known !== undefined && isSameLeaf(known, znode.stat)) this.#draft.delete(inner(path));
     else this.#draft.set(inner(path), znode);
-    if (this.#shown !== this.#tree && this.#draft.size >= INITIAL_BATCH) this.apply();
+    if (!this.isLoaded && this.#draft.size >= INITIAL_BATCH) this.apply();
   }
 
   /** Records that a znode and its descendants do not exist. */
   missing(path: string): void {
-    if (this.#tree.has(path)) this.#draft.set(inner(path), null);
+    if (this.tree.has(path)) this.#draft.set(inner(path), null);
     else this.#draft.delete(inner(path));
   }
 
@@ -85,22 +80,22 @@ export class TreeCopy {
     const draft = this.#draft;
     this.#draft = new Map();
     for (const [path, znode] of draft) {
-      const slot = this.#tree.table.find(path);
-      if (slot !== 0 && (znode === null || !zxidEquals(this.#tree.stat(slot).czxid, znode.stat.czxid)))
+      const slot = this.tree.table.find(path);
+      if (slot !== 0 && (znode === null || !zxidEquals(this.tree.stat(slot).czxid, znode.stat.czxid)))
         this.#remove(slot, changes);
     }
     for (const path of draft.keys()) this.#enter(path, draft, changes);
-    const isFirst = this.#shown !== this.#tree;
+    const isFirst = !this.isLoaded;
     if (zxid === undefined) this.#draft = draft;
     else {
-      this.#tree.lastZxid = zxid;
-      this.#shown = this.#tree;
+      this.tree.lastZxid = zxid;
+      this.isLoaded = true;
     }
     return isFirst ? [] : changes;
   }
 
   #remove(top: number, changes: MirrorChange[]): void {
-    const { table } = this.#tree;
+    const { table } = this.tree;
     const slots: number[] = [];
     for (let slot = top; slot !== 0; slot = table.following(slot, top)) slots.push(slot);
     for (const slot of slots.reverse()) {
@@ -111,7 +106,7 @@ export class TreeCopy {
 
   /** Moves a znode from the draft into the tree, after its parent. Returns its slot, or 0 if it has none. */
   #enter(path: string, draft: Map<string, ZnodeData | null>, changes: MirrorChange[]): number {
-    const { table } = this.#tree;
+    const { table } = this.tree;
     const znode = draft.get(path);
     let slot = table.find(path);
     if (znode === undefined) return slot;
@@ -124,7 +119,7 @@ export class TreeCopy {
       if (parent === 0 && path !== this.#root) return 0;
       slot = table.insert(path, parent, znode.octets);
       changes.push({ type: 'created', path: outer(path) });
-    } else if (!zxidEquals(this.#tree.stat(slot).mzxid, znode.stat.mzxid)) {
+    } else if (!zxidEquals(this.tree.stat(slot).mzxid, znode.stat.mzxid)) {
       table.setData(slot, znode.octets);
       changes.push({ type: 'dataChanged', path: outer(path) });
     }
@@ -135,6 +130,6 @@ export class TreeCopy {
 
   #setStat(slot: number, { stat }: ZnodeData): void {
     // A row counts only creations of children, whereas a Stat also counts deletions.
-    this.#tree.table.setStat(slot, { ...stat, cversion: (stat.cversion + stat.numChildren) / 2 });
+    this.tree.table.setStat(slot, { ...stat, cversion: (stat.cversion + stat.numChildren) / 2 });
   }
 }

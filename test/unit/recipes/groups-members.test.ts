@@ -33,7 +33,7 @@ describe.each(['in process', 'over the wire'])('%s', (place) => {
     const group = new Group(await connect(), path, options);
     const told: string[] = [];
     group.on('change', (members, before) => told.push(`${show(before)} -> ${show(members)}`));
-    expect([group.members, group.isCurrent]).toEqual([[], false]);
+    expect(group.isCurrent).toBe(false);
     expect(await sim.run(group.when(() => true))).toEqual([]);
     const b = new Membership(await open(), path, 'b', { ...options, data: '2' });
     await sim.run(group.when(sees('b=2')));

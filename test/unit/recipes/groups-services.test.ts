@@ -109,6 +109,7 @@ it('chooses among the instances that are registered and enabled', async () => {
     sticky: services.instancesOf('s', 'sticky'),
     own: services.instancesOf('s', (instances) => instances[instances.length - 1]),
   };
+  await sim.run(lists.inTurn.ready());
   expect(choose(lists.inTurn, 2)).toBe('--');
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((id) => services.register({ name: 's', id, enabled: id !== 'd' }));
   const settled = (ids: string) =>

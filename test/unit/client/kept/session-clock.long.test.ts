@@ -41,7 +41,7 @@ test.each(Object.entries(SOURCES))('load balancing on %s follows the seed', asyn
     const discovery = new ServiceDiscovery(await open(sim), '/services');
     for (const id of ['a', 'b', 'c']) discovery.register({ name: 'web', id });
     const web = discovery.instancesOf('web', 'random');
-    await sim.until(() => web.instances.length === 3);
+    await sim.run(web.when((instances) => instances.length === 3));
     return Array.from({ length: 30 }, () => web.choose().id).join('');
   }
   const chosen = await choices(1);

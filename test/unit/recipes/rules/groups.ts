@@ -198,6 +198,7 @@ export const service: Rule = membership(
   (source, clock) => {
     const services = new ServiceDiscovery<string>(source, '/services', { clock, random: { below: () => 0 } });
     const list = services.instancesOf('mail', 'sticky');
+    let hasLoaded = false;
     return {
       join: (id, payload) => {
         const entry = services.register({ name: 'mail', id, payload });
@@ -212,6 +213,8 @@ export const service: Rule = membership(
       },
       seen: () => (list.isCurrent ? new Map(list.instances.map(({ id, payload }) => [id, payload ?? ''])) : undefined),
       choose: () => {
+        hasLoaded ||= list.isCurrent;
+        if (!hasLoaded) return undefined;
         const chosen = list.choose();
         if (chosen !== undefined) list.avoid(chosen, 1e6);
         return chosen?.payload ?? undefined;
