@@ -274,10 +274,9 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.#read(USAGES.getConfig, CONFIG_PATH, options, request, replies.data);
   }
 
-  /** The protocol does not tell a client how far its server is behind. */
+  /** The protocol does not tell a client how far its server is behind, nor how long a message has waited unread. */
   protected override staleness(): number {
-    const connection = this.#connection;
-    return connection === null ? Number.POSITIVE_INFINITY : this[INTERNALS].clock.now() - connection.lastReceived;
+    return this[INTERNALS].clock.now() - (this.#connection?.confirmedAt ?? Number.NEGATIVE_INFINITY);
   }
 
   /** An embargo begins only while no server has a leader, so one read per connection rules it out. */

@@ -1,4 +1,5 @@
 import type { TlsFault } from '../../base/model/errors.ts';
+import { Fifo } from '../../base/util/fifo.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { SaslLogin } from '../../io/auth/sasl-client.ts';
 import {
@@ -84,6 +85,8 @@ export class ServerConnection implements SocketHandler {
   /** When data was last received and sent, by the clock's `now`. */
   lastReceived: number;
   lastSent: number;
+  /** When the newest answered request was sent. Every earlier event of the server has arrived. */
+  confirmedAt = Number.NEGATIVE_INFINITY;
   readonly #parts: ConnectionDependencies;
   readonly #owner: ConnectionOwner;
   readonly #connectRequest: ConnectRequest;
@@ -104,8 +107,8 @@ export class ServerConnection implements SocketHandler {
   #flushScheduled = false;
   #requests = 0;
   #written = 0;
-  /** How many requests have a reply. */
-  #answered = 0;
+  /** When each request without a reply was written. */
+  readonly #unanswered = new Fifo<number>();
 
   /** Starts to connect; `hello` is the handshake. */
   constructor(parts: ConnectionDependencies, server: ServerEndpoint, hello: ConnectRequest, owner: ConnectionOwner) {
@@ -158,7 +161,8 @@ export class ServerConnection implements SocketHandler {
   readonly #flush = (): void => {
     this.#flushScheduled = false;
     if (this.#isClosed) return;
-    this.#written = this.#requests;
+    for (const now = this.#parts.clock.now(); this.#written < this.#requests; this.#written++)
+      this.#unanswered.push(now);
     this.#write(this.#batch);
     if (this.#batch.buf.length > THRESHOLDS.clientKeptBytes) this.#batch = new JuteWriter();
     else this.#batch.reset();
@@ -215,12 +219,12 @@ export class ServerConnection implements SocketHandler {
       this.#frame(start, start + used, isTooLong ? length : 0);
     }
     input.keep();
-    if (!this.#isClosed && (!this.#accepted || this.#answered < this.#written)) this.#outages.expect(this.lastReceived);
+    if (!this.#isClosed && (!this.#accepted || this.#unanswered.length > 0)) this.#outages.expect(this.lastReceived);
   }
 
   #replyHeader(): ReplyHeader {
     const header = readReplyHeader(this.#reader);
-    if (header.xid !== Xid.notification) this.#answered++;
+    if (header.xid !== Xid.notification) this.confirmedAt = this.#unanswered.shift() ?? this.confirmedAt;
     return header;
   }
 

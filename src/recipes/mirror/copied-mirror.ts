@@ -61,10 +61,13 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     return this.#options.clock.now() - this.#completeAt;
   }
 
-  /** Nothing remains to be read, so the copy is as recent as its session. */
-  #confirm(): void {
-    const age = internalsOf(this.#session!).staleness?.() ?? Number.POSITIVE_INFINITY;
-    this.#completeAt = Math.max(this.#completeAt, this.#options.clock.now() - age);
+  get reportedUntil(): number {
+    return this.#options.clock.now() - (internalsOf(this.#session!).staleness?.() ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** If nothing remains to be read, the copy is as recent as its session. */
+  #confirm(time = this.reportedUntil): void {
+    this.#completeAt = Math.max(this.#completeAt, time);
   }
 
   protected get isLoaded(): boolean {
@@ -99,18 +102,14 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
 
   // ---- what the tracker reports ----
 
-  complete(): void {
-    this.#confirm();
-    this.consistent(this.#session!.lastZxid);
-  }
-
   outdating(): void {
     if (this.#isCurrent) this.#confirm();
   }
 
-  consistent(zxid: Long): void {
+  consistent(zxid: Long, time: number): void {
     // The zxid of a stopped node can be ahead of its last event.
     if (internalsOf(this.#session!).isStopped?.()) return;
+    this.#confirm(time);
     const changes = this.#copy.apply(zxid);
     this.tree.advanced();
     this.#notify(changes);

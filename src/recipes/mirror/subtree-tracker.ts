@@ -23,12 +23,12 @@ const CUT_RETRY_DELAY = 500;
 
 /** What a tracker reports. */
 export interface TrackerHost {
-  /** The copy has everything up to the session's `lastZxid`. */
-  complete(): void;
+  /** The session has reported every change that was committed before this time, by the monotonic clock. */
+  readonly reportedUntil: number;
   /** The copy was complete until the event that is arriving. */
   outdating(): void;
-  /** The copy is the state at `zxid`, and later changes remain to be read. */
-  consistent(zxid: Long): void;
+  /** The copy is the state at `zxid`, which has every change that was committed before `time`. */
+  consistent(zxid: Long, time: number): void;
   /** The copy has not been complete at any moment for `maxDelay`. */
   delayed(): void;
   /** A znode cannot be read. It and its descendants are omitted from the copy. */
@@ -74,7 +74,7 @@ export class SubtreeTracker extends ChildTracker {
   }
 
   /**
-   * Starts, or resumes after a connection loss. The session must be connected. Always results in `complete`, even if
+   * Starts, or resumes after a connection loss. The session must be connected. Always results in `consistent`, even if
    * nothing changed.
    */
   resume(): void {
@@ -119,7 +119,7 @@ export class SubtreeTracker extends ChildTracker {
     return this.#isActive && this.#timer === null && this.#cut === null && !this.hasOutdated;
   }
 
-  /** Results in `complete` with everything committed before this call, unless the session is lost. */
+  /** Results in `consistent` with everything committed before this call, unless the session is lost. */
   async refresh(): Promise<void> {
     await this.#sync().catch(() => {});
     this.resume();
@@ -205,11 +205,11 @@ export class SubtreeTracker extends ChildTracker {
     this.#host.unreadable(error as ZabError);
   }
 
-  /** Results in `complete` now if nothing remains to be read. */
+  /** Results in `consistent` now if nothing remains to be read. */
   override settled(): void {
     if (!this.#isActive || this.#cut !== null || this.hasOutdated || this.session.state !== 'connected') return;
     this.#setTimer(false);
-    this.#host.complete();
+    this.#host.consistent(this.session.lastZxid, this.#host.reportedUntil);
   }
 
   /** The timer runs while reads are outstanding. */
@@ -232,6 +232,7 @@ export class SubtreeTracker extends ChildTracker {
   /** Replaces the outstanding reads with a cut. */
   async #readCut(): Promise<void> {
     const cut = new Cut(this.session, this.root, this.abandonReads());
+    const time = this.#host.reportedUntil;
     const isWanted = (): boolean => this.#isActive && this.#cut === cut;
     this.#cut = cut;
     const state = await cut.find(isWanted).catch(() => undefined);
@@ -247,7 +248,7 @@ export class SubtreeTracker extends ChildTracker {
       if (znode === null) this.missing(path);
       else this.#copy.found(path, znode);
     }
-    this.#host.consistent(state.zxid);
+    this.#host.consistent(state.zxid, time);
     if (!isWanted()) return;
     this.#cut = null;
     this.#setTimer(true);

@@ -24,7 +24,7 @@ export const patienceOf = ({ config }: Peer): number =>
 
 /** The part of a link's record that times its pings. Times are by the monotonic clock. */
 class PingTimes {
-  /** At a leader: when the unanswered pings were sent, and when the last answered one was. */
+  /** At a leader: when the unanswered pings were sent, and the last answered one or the reply to the introduction. */
   readonly unanswered = new Fifo<number>();
   confirmedAt = Number.NEGATIVE_INFINITY;
   /** When the leader last asked for the clock. At a learner: when that arrived, or when it introduced itself. */
@@ -94,7 +94,7 @@ export class Pings implements LinkExtension {
   }
 
   received(record: LinkRecord, message: Carrier): void {
-    if (message.type !== Packet.PING) this.#introduced(message);
+    if (message.type !== Packet.PING) this.#introduced(record, message);
     else if (message.touches === null) this.#pinged(record, message.extension);
     else this.#answered(record, message.extension);
   }
@@ -111,7 +111,8 @@ export class Pings implements LinkExtension {
   }
 
   /** Reads a learner's clock at once, so that a leader knows the clocks of a quorum before its first transaction. */
-  #introduced({ serverId, extension }: LearnerInfoMessage): void {
+  #introduced(record: LinkRecord, { serverId, extension }: LearnerInfoMessage): void {
+    record.part(PingTimes).confirmedAt = this.#clock.now();
     if (extension?.clock === undefined || !this.#peer.config.ensemble.ids.has(serverId)) return;
     this.#read(serverId, extension.clock, this.#clock.now() - this.#peer.config.tickTime);
   }
@@ -190,7 +191,10 @@ export class Pings implements LinkExtension {
   beginServing(): void {
     if (this.#isLeader) this.time.vote();
     this.#servingSince = this.#peer.now;
-    this.#completeAt = this.#isLeader ? this.#clock.now() : (this.#leader?.part(PingTimes).askedAt ?? this.#completeAt);
+    // A leader can have paused, and been replaced, before it read the acknowledgements that establish it.
+    const times = [...this.#host.links.values()].map((record) => record.part(PingTimes).confirmedAt);
+    if (this.#isLeader) this.#completeAt = Math.min(this.#clock.now(), ...times.filter(Number.isFinite));
+    else this.#completeAt = this.#leader?.part(PingTimes).askedAt ?? this.#completeAt;
     this.publish();
   }
 
