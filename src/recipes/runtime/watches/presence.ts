@@ -21,9 +21,10 @@ export class DeletedError extends ZabError {
  * events of one transaction.
  */
 export class ZnodePresence implements Disposable {
+  /** Aborted with a {@link DeletedError} when the znode is deleted. */
+  readonly deletion = new LightSignal();
   readonly #session: Session;
   readonly #path: string;
-  readonly #deletion = new LightSignal();
   readonly #stop: () => void;
   #isDisposed = false;
   #mustRead = false;
@@ -47,7 +48,7 @@ export class ZnodePresence implements Disposable {
 
   /** Whether the znode exists, as far as the session can know without a request. */
   get isCertain(): boolean {
-    return !this.#mustRead && !this.#deletion.signal.aborted;
+    return !this.#mustRead && !this.deletion.signal.aborted;
   }
 
   /** Requires a new read, because the last event came from a transaction that might have deleted this znode too. */
@@ -57,11 +58,11 @@ export class ZnodePresence implements Disposable {
 
   /** Runs a wait that is aborted with a {@link DeletedError} when the znode is deleted. */
   async during<T>(signal: AbortSignal | undefined, wait: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const either = anySignal([signal, this.#deletion.signal], new LightSignal());
+    const either = anySignal([signal, this.deletion.signal], new LightSignal());
     try {
       return await wait(either.signal);
     } catch (error) {
-      if (!signal?.aborted) this.#deletion.signal.throwIfAborted();
+      if (!signal?.aborted) this.deletion.signal.throwIfAborted();
       throw error;
     } finally {
       either.unsubscribe();
@@ -73,7 +74,7 @@ export class ZnodePresence implements Disposable {
     const [session, path] = [this.#session, this.#path];
     for (;;) {
       await mayHold(session, signal);
-      this.#deletion.signal.throwIfAborted();
+      this.deletion.signal.throwIfAborted();
       if (!this.#mustRead) return;
       const mustSync = this.#mustSync;
       this.#mustSync = this.#mustRead = false;
@@ -90,6 +91,6 @@ export class ZnodePresence implements Disposable {
   }
 
   #deleted(): void {
-    if (!this.#isDisposed) this.#deletion.abort(new DeletedError(this.#path));
+    if (!this.#isDisposed) this.deletion.abort(new DeletedError(this.#path));
   }
 }

@@ -153,7 +153,7 @@ const inRecovery: readonly LockMutant[] = [
     why: 'it would run concurrently with the holder',
     rule: 'lock',
     file: presence,
-    find: 'if (!this.#isDisposed) this.#deletion.abort(new DeletedError(this.#path));',
+    find: 'if (!this.#isDisposed) this.deletion.abort(new DeletedError(this.#path));',
     replace: 'void this.#isDisposed;',
     seeds: 20,
   },
