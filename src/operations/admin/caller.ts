@@ -7,7 +7,7 @@ import type { Authentication } from '../../client/session/authentication.ts';
 import { isAllowed, isPublic } from '../../server/client-port/four-letter.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import { CLOSED_ACL } from '../../tree/acl.ts';
-import { outer, parentOf } from '../../tree/paths.ts';
+import { parentsOf } from '../../tree/paths.ts';
 
 /** The content of one `Authorization` header. */
 export interface HttpCredential {
@@ -99,10 +99,9 @@ export class Caller {
    * Whether the caller can read the znode, if that exists, and list every ancestor, because a name can be a secret too.
    */
   canSee(path: string): boolean {
-    // The path of a watch is not validated.
-    for (let at = path; at.lastIndexOf('/') >= 0; at = parentOf(at))
-      if (this.permitsAt(outer(at), Perms.READ) === false) return false;
-    return this.permitsAt('/', Perms.READ) === true;
+    // The path of a watch is not validated and can have any depth, so the search ends at the first missing znode.
+    const closed = ['/', ...parentsOf(path), path].find((at) => this.permitsAt(at, Perms.READ) !== true);
+    return closed === undefined || this.permitsAt(closed, Perms.READ) === undefined;
   }
 
   /** Omits the metrics that name top-level znodes, unless the caller can list those. */
