@@ -35,6 +35,7 @@ const isForbiddenUnit = (c: number): boolean =>
 
 const SLASH = 0x2f;
 const DOT = 0x2e;
+const MAX_DEPTH = 256;
 
 /** Why `path` is invalid, as a clause about it; null if it is valid. */
 export function pathProblem(path: string): string | null {
@@ -60,6 +61,13 @@ export function pathProblem(path: string): string | null {
     }
   }
   return null;
+}
+
+/** Why a path is too deep for a new znode, or null. Its ancestors cost its depth times its length. */
+export function depthProblem(path: string): string | null {
+  if (path.length <= 2 * MAX_DEPTH) return null;
+  const [limit, of] = path.length > 65_536 ? [16, ' for a path of over 65536 characters'] : [MAX_DEPTH, ''];
+  return path.split('/', limit + 2).length > limit + 1 ? `its depth exceeds the limit of ${limit} levels${of}` : null;
 }
 
 const codePoint = (text: string, at: number): string =>

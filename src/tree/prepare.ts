@@ -29,7 +29,7 @@ import type { Creation } from './budget/bookkeeping.ts';
 import { listOf } from './closed-paths.ts';
 import { GrowthLimit } from './growth-limit.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
-import { CONFIG_PATH, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
+import { CONFIG_PATH, depthProblem, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
 import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, PreparedTxn } from './prepared-txn.ts';
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
@@ -349,6 +349,7 @@ export class Preparer {
     const path = this.#flat(isSequential(flags) ? record.path + sequenceSuffix(counter) : record.path);
     if (pathProblem(path) !== null) return this.#fail(Err.badArguments);
     if (this.#out.has(inner(path))) return this.#fail(Err.nodeExists);
+    if (depthProblem(path) !== null) return this.#fail(Err.badArguments);
     if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session)
       return this.#fail(Err.noChildrenForEphemerals);
     if (this.#usage?.exceeded(path, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);

@@ -463,7 +463,10 @@ export class ZnodeTree {
     if (slot === 0) return Err.noNode;
     // Only a replay over a fuzzy snapshot meets children here. They belong to a later znode of this
     // name, which will be created again.
-    while (table.get(slot, FIRST_CHILD) !== 0) this.#delete(table.path(table.get(slot, FIRST_CHILD)), zxid);
+    for (let leaf = slot; table.get(slot, FIRST_CHILD) !== 0; leaf = slot) {
+      while (table.get(leaf, FIRST_CHILD) !== 0) leaf = table.get(leaf, FIRST_CHILD);
+      this.#delete(table.path(leaf), zxid);
+    }
     const bytes = table.dataLength(slot);
     if (this.digestOn) this.sum.subtract(table.get(slot, CRC));
     this.owners.remove(table, slot);

@@ -5,7 +5,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import { type LongInput, longOf } from '../../base/model/zxid.ts';
 import { detached } from '../../base/util/bytes.ts';
 import { show } from '../../base/validation/values.ts';
-import { pathProblem } from '../../tree/paths.ts';
+import { depthProblem, pathProblem } from '../../tree/paths.ts';
 
 /*
  * Argument validation for the public calls. It throws BAD_ARGUMENTS, before anything is sent, for values that cannot be
@@ -38,9 +38,10 @@ export function checkedPath(path: string): string {
   return detached(path);
 }
 
-/** Checks the path of a znode to write, and returns it. `suffix` is what the server will append. */
-export function checkedTarget(path: string, suffix = ''): string {
-  const problem = pathProblem(checkedString(path) + suffix);
+/** Checks the path of a znode to write, and returns it. Only a new znode has a `suffix`, which the server appends. */
+export function checkedTarget(path: string, suffix?: '' | '0'): string {
+  const whole = checkedString(path) + (suffix ?? '');
+  const problem = pathProblem(whole) ?? (suffix === undefined ? null : depthProblem(whole));
   if (problem !== null) throw badArgument(`invalid path: ${problem}`, path);
   return path;
 }

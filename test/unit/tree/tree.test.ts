@@ -33,6 +33,30 @@ function loaded(tree: ZnodeTree, zxid: Long, value: Long): ZnodeTree {
   return loader.tree as ZnodeTree;
 }
 
+describe('a tree that another leader has made deeper than the limit', () => {
+  function deepTree(): { tree: ZnodeTree; path: string } {
+    const tree = new ZnodeTree({ digest: true });
+    for (let depth = 1; depth <= 300; depth++) tree.apply(txn(depth, created('/a'.repeat(depth), 1)), false);
+    return { tree, path: '/a'.repeat(300) };
+  }
+
+  it('is loaded whole, and its znodes can be changed and deleted but get no children', () => {
+    const { tree, path } = deepTree();
+    const rig = new Rig({}, reload(tree));
+    rig.counter = 300;
+    const requests = [create(path), create(`${path}/b`), set(path, 'y'), del(path), create(path)];
+    expect(requests.map((request) => rig.err(request))).toEqual([-110, -8, 0, 0, -8]);
+  });
+
+  it('replays the deletion of an earlier znode at its top without recursion', () => {
+    const { tree } = deepTree();
+    const stacks = new Set<string | undefined>();
+    tree.onEvent = () => stacks.add(new Error().stack?.match(/#delete/g)?.join());
+    tree.apply(txn(301, { type: 2, path: '/a' }), false);
+    expect([tree.has('/a'), [...stacks]]).toEqual([false, ['#delete,#delete', '#delete']]);
+  });
+});
+
 describe('a fresh tree', () => {
   it('has the built-in znodes with their Stats', () => {
     const tree = new ZnodeTree({ digest: true });

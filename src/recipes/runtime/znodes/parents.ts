@@ -3,7 +3,7 @@ import type { Session } from '../../../api/session.ts';
 import type { WatchEvent } from '../../../api/watches.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
-import { parentsOf } from '../../../tree/paths.ts';
+import { depthProblem, parentsOf } from '../../../tree/paths.ts';
 import { ignoring, readNow, retried } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
 import { childPath, split } from './own-znode.ts';
@@ -86,7 +86,7 @@ class RecentParents {
  * fail. A network session has to read, so it assumes that the parents which it has used recently exist. Never rejects.
  */
 export function missingParents(session: Session, parent: string): string[] | Promise<string[]> {
-  const paths = parent === '/' ? [] : [...parentsOf(parent), parent];
+  const paths = parent === '/' || depthProblem(parent) !== null ? [] : [...parentsOf(parent), parent];
   const { hasZnode } = internalsOf(session);
   if (hasZnode !== undefined) return paths.slice(paths.findLastIndex(hasZnode) + 1);
   const recent = runtimeOf(session).one(RecentParents).paths;

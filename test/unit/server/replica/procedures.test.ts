@@ -54,6 +54,10 @@ const failureOf = (procedure: Procedure): string => {
   return error.message;
 };
 
+it('a procedure cannot create a znode that is too deep', () => {
+  expect(failureOf((tx) => tx.set('/a'.repeat(257), ''))).toContain('exceeds the limit of 256 levels');
+});
+
 const fails = 'SYSTEM_ERROR: procedure test failed: ';
 const thrower = (thrown: unknown) => (): never => {
   throw thrown;
