@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { awaitCleanup } from '../../client/kept/cleanup.ts';
+import { LightSignal } from '../../io/async/abort.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
@@ -12,6 +13,9 @@ import { type Held, HOLD_PARTS, ZnodeHold } from './hold.ts';
 import type { Report, Ticket } from './ticket.ts';
 import { type LockOptions, layoutOf, lockOptions, WaitQueue } from './wait-queue.ts';
 
+/** The limit on the paths of one lock. A write that it fences checks them all in one request. */
+const MAX_PATHS = 5000;
+
 /** Several locks, held together. */
 export interface MultiHold extends Held {
   /** The fencing token of each lock, by path. Tokens of different paths are not comparable. */
@@ -19,7 +23,8 @@ export interface MultiHold extends Held {
 }
 
 /**
- * Acquires several locks, all or none. They are taken in path order, so clients with overlapping sets cannot deadlock.
+ * Acquires up to 5,000 locks, all or none. They are taken in path order, so clients with overlapping sets cannot
+ * deadlock.
  */
 export class MultiLock extends Acquirable<MultiHold> {
   readonly #queues: readonly WaitQueue[];
@@ -29,6 +34,8 @@ export class MultiLock extends Acquirable<MultiHold> {
     const checked = lockOptions('MultiLock', options);
     if (!Array.isArray(paths) || paths.length === 0)
       throw refusal('BAD_ARGUMENTS', 'the paths must be a non-empty array');
+    if (paths.length > MAX_PATHS)
+      throw refusal('BAD_ARGUMENTS', `${paths.length} paths exceed the limit of ${MAX_PATHS}: use a coarser lock`);
     const sorted = [...paths].sort();
     const twice = sorted.find((path, i) => path === sorted[i - 1]);
     if (twice !== undefined) throw refusal('BAD_ARGUMENTS', `${twice} is listed twice`, twice);
@@ -50,18 +57,17 @@ export class MultiLock extends Acquirable<MultiHold> {
     const tickets: Ticket[] = [];
     const passAll = (): Promise<unknown> => Promise.all(tickets.map((ticket) => ticket.pass()));
     // If one ticket is deleted, all are abandoned: reacquiring it while later locks are held could deadlock.
-    const takeRest = async (limit: AbortSignal): Promise<boolean> => {
-      const queue = this.#queues[tickets.length];
-      if (queue === undefined) return true;
-      const ticket = await queue.take(session, limit, isBlocking, (cause) =>
-        report?.(() => `${cause()} at ${queue.path}`),
-      );
-      if (ticket === undefined) return false;
-      tickets.push(ticket);
-      return ticket.presence.during(limit, takeRest);
-    };
+    const abandoned = new LightSignal();
+    const limit = anySignal([signal], abandoned);
     try {
-      if (await takeRest(signal)) {
+      for (const queue of this.#queues) {
+        const reportAt: Report = (cause) => report?.(() => `${cause()} at ${queue.path}`);
+        const ticket = await queue.take(session, limit.signal, isBlocking, reportAt);
+        if (ticket === undefined) break;
+        tickets.push(ticket);
+        anySignal([ticket.presence.deletion.signal], abandoned);
+      }
+      if (tickets.length === this.#queues.length) {
         do for (const { presence } of tickets) await presence.confirm(signal);
         while (!tickets.every(({ presence }) => presence.isCertain));
         return new AllHolds(
@@ -75,7 +81,9 @@ export class MultiLock extends Acquirable<MultiHold> {
       }
     } catch (error) {
       cleanUpInBackground(session, passAll());
-      throw error;
+      throw abandoned.aborted && !signal.aborted ? abandoned.reason : error;
+    } finally {
+      limit.unsubscribe();
     }
     await until(signal, awaitCleanup(session, passAll()));
     return undefined;
