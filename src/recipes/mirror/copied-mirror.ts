@@ -57,7 +57,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   }
 
   get staleness(): number {
-    if (this.#isCurrent && this.#tracker?.isComplete) this.#confirm();
+    this.confirm();
     return this.#options.clock.now() - this.#completeAt;
   }
 
@@ -65,9 +65,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     return this.#options.clock.now() - (internalsOf(this.#session!).staleness?.() ?? Number.POSITIVE_INFINITY);
   }
 
-  /** If nothing remains to be read, the copy is as recent as its session. */
-  #confirm(time = this.reportedUntil): void {
-    this.#completeAt = Math.max(this.#completeAt, time);
+  confirm(): void {
+    if (this.#isCurrent && this.#tracker?.isComplete) this.#completeAt = Math.max(this.#completeAt, this.reportedUntil);
   }
 
   protected get isLoaded(): boolean {
@@ -102,14 +101,10 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
 
   // ---- what the tracker reports ----
 
-  outdating(): void {
-    if (this.#isCurrent) this.#confirm();
-  }
-
   consistent(zxid: Long, time: number): void {
     // The zxid of a stopped node can be ahead of its last event.
     if (internalsOf(this.#session!).isStopped?.()) return;
-    this.#confirm(time);
+    this.#completeAt = Math.max(this.#completeAt, time);
     const changes = this.#copy.apply(zxid);
     this.tree.advanced();
     this.#notify(changes);
@@ -145,7 +140,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     this.#tracker = tracker;
     const stopContact = onContact(session, () => {
       if (!isCutOff(session)) return tracker.settled();
-      if (this.#isCurrent && tracker.isComplete) this.#confirm();
+      this.confirm();
       this.#setCurrent(false);
     });
     const catchUp = async (limit: AbortSignal): Promise<void> => {
@@ -175,7 +170,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     if (isCurrent === this.#isCurrent) return;
     this.#isCurrent = isCurrent;
     if (isCurrent) this.#ready.succeed();
-    this.emitCurrent(isCurrent);
+    this.emit('current', isCurrent);
   }
 
   #notify(changes: ReturnType<TreeCopy['apply']>): void {

@@ -84,10 +84,6 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
     return this.close();
   }
 
-  protected emitCurrent(isCurrent: boolean): void {
-    this.emit('current', isCurrent);
-  }
-
   get lastZxid(): Long {
     return this.tree.lastZxid;
   }

@@ -72,7 +72,7 @@ export class NodeMirror extends MirrorView {
     this.#waiters.changed();
     if (this.isCurrent === this.#wasCurrent) return;
     this.#wasCurrent = this.isCurrent;
-    this.emitCurrent(this.#wasCurrent);
+    this.emit('current', this.#wasCurrent);
   };
 
   readonly #changed = ({ type, path }: WatchEvent): void => {

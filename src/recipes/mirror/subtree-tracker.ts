@@ -25,8 +25,8 @@ const CUT_RETRY_DELAY = 500;
 export interface TrackerHost {
   /** The session has reported every change that was committed before this time, by the monotonic clock. */
   readonly reportedUntil: number;
-  /** The copy was complete until the event that is arriving. */
-  outdating(): void;
+  /** Records that the copy is as recent as its session, if nothing remains to be read. */
+  confirm(): void;
   /** The copy is the state at `zxid`, which has every change that was committed before `time`. */
   consistent(zxid: Long, time: number): void;
   /** The copy has not been complete at any moment for `maxDelay`. */
@@ -141,7 +141,7 @@ export class SubtreeTracker extends ChildTracker {
 
   protected override changed(event: WatchEvent): void {
     const { type, path } = event;
-    if (this.isComplete) this.#host.outdating();
+    this.#host.confirm();
     if (this.#options.omits?.(path)) return;
     if (this.#cut !== null) return this.#cut.add(event);
     if (path === this.root) return this.want(path, false);
