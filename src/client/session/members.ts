@@ -42,7 +42,11 @@ export const isApplied = ({ servers }: Members, change: MembersChange): boolean 
   configText(membersAfter(servers, change)) === configText(membersAfter(servers, {}));
 
 /** Returns a validated copy, because a reconfiguration spans several requests. */
-export function copyOfChange({ add, remove, servers }: MembersChange): MembersChange {
+export function copyOfChange(change: MembersChange): MembersChange {
+  const { add, remove, servers } = checkOptions(
+    { call: 'A change of the members', takes: ['add', 'remove', 'servers'] },
+    change,
+  );
   if (![add ?? [], remove ?? [], servers ?? []].every(Array.isArray))
     throw badArgument('add, remove and servers must be lists');
   return { add: add && copyOfServers(add), remove: remove && [...remove], servers: servers && copyOfServers(servers) };

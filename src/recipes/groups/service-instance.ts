@@ -1,4 +1,5 @@
 import { asError } from '../../base/util/assert.ts';
+import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
@@ -53,9 +54,9 @@ export function encodeInstance(instance: ServiceInstance): string {
   const stored = { name, id, address, port, sslPort, payload, registrationTimeUTC, serviceType };
   const parts = uriSpec === null ? null : { parts: uriParts(uriSpec) };
   try {
-    return JSON.stringify({ ...stored, uriSpec: parts, ...(enabled ? {} : { enabled }) });
+    return losslessJson({ ...stored, uriSpec: parts, ...(enabled ? {} : { enabled }) });
   } catch (error) {
-    throw badArgument(`the payload cannot be serialized as JSON: ${asError(error).message}`);
+    throw badArgument(`the service cannot be stored: ${asError(error).message}`);
   }
 }
 

@@ -2,7 +2,7 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
-import { checkOptions } from '../../client/session/call-options.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { markWrites } from '../../client/session/repeatable.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { isRefusal } from '../runtime/retry.ts';
@@ -30,7 +30,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
   ) {
     const { clock = clockOf(source) } = options;
     checkOptions({ call: 'ServiceRegistration', takes: ['clock'] }, options, basePath);
-    const { name, id } = service;
+    const { name, id } = checkOptions({ call: 'A service', takes: ['name', 'id', ...DETAILS] }, service, basePath);
     const path = checkedTarget(
       childPath(childPath(checkedLength('a path', basePath), checkedName('name', name)), checkedName('id', id)),
     );
@@ -51,7 +51,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
    */
   async update(changes: ServiceDetails<Payload>, options?: WaitOptions): Promise<void> {
     const before = this.#instance;
-    const wanted = { ...before, ...changed(before, changes) };
+    const wanted = { ...before, ...changed(before, checkOptions(UPDATE, changes)) };
     const data = encodeInstance(wanted);
     const instance = copyOf(wanted);
     this.#instance = instance;
@@ -70,6 +70,8 @@ const copyOf = <Payload>(instance: ServiceInstance<Payload>): ServiceInstance<Pa
   JSON.parse(JSON.stringify(instance));
 
 const NO_DETAILS = { address: null, port: null, sslPort: null, payload: null, uriSpec: null, enabled: true };
+const DETAILS = Object.keys(NO_DETAILS);
+const UPDATE: Usage = { call: 'The update of a service', takes: DETAILS };
 
 /** Applies changes to the details. Undefined fields are left unchanged. */
 function changed<Payload>(

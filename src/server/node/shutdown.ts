@@ -55,7 +55,7 @@ export class Shutdown {
     if (signal !== undefined) throw badArgument('a shutdown cannot be cancelled: bound it with timeout');
     // An abort listener can call this again before the sequence has returned its promise.
     if (this.#done === null && this.#host.sessions.drain.signal.aborted) await null;
-    this.#done ??= this.#sequence(timeout);
+    this.#done ??= this.#sequence(timeout ?? undefined);
     return this.#done;
   }
 

@@ -168,7 +168,7 @@ it('rejects invalid arguments, and keeps the published record when an update is 
   refused(() => services.register({ name: 'a', id: 'a', port: 70_000 }), 'the port must be');
   refused(() => services.register({ name: 'a', id: 'a', address: 1 as unknown as string }), 'the address must be');
   refused(() => services.register({ name: 'a', id: 'a', uriSpec: '{scheme' }), 'braces');
-  refused(() => services.register({ name: 'a', id: 'a', payload: 1n as unknown as Payload }), 'as JSON');
+  refused(() => services.register({ name: 'a', id: 'a', payload: 1n as unknown as Payload }), 'is a bigint');
   refused(() => services.instancesOf('a', 'first' as 'random'), 'round-robin, random, sticky');
   refused(() => services.instancesOf('a/b'), 'the name of a service');
   refused(() => new ServiceDiscovery(undefined as unknown as Session, '/x'), 'must be a session');

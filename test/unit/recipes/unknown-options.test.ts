@@ -72,6 +72,8 @@ const CALLS: Record<string, (options: object) => unknown> = {
   Membership: (options) => new recipes.Membership(session, '/group', 'a', options).close(),
   Registration: (options) => new recipes.Registration(session, '/registered', '', options).close(),
   ServiceDiscovery: (options) => new recipes.ServiceDiscovery(session, '/services', options),
+  'discovery.register': (options) =>
+    new recipes.ServiceDiscovery(session, '/services').register({ name: 'a', id: 'b', ...options }).close(),
   mirrorTree: (options) => recipes.mirrorTree(node, '/map', options).close(),
   'session.create': (options) => session.create('/znode-', '', { mode: 'persistentSequential', ...options }),
   'session.set': (options) => session.set('/set', '', options),
@@ -128,6 +130,11 @@ test.each([
   [() => new Schedule(session, '/job', { every: 5 }).run(() => {}, { timeout: 5 }), 'pass it to the constructor'],
   [() => map.set('a', 'b', { fence: undefined }), '...(fence && { fence })'],
   [() => map.transaction((tx) => tx.set('a', 'b', { fence: {} })), 'pass it to transaction()'],
+  [() => node.reconfigure({ delete: [2] }), 'its options are add, remove, servers'],
+  [
+    () => new recipes.ServiceDiscovery(session, '/services').register({ name: 'a', id: 'c', payload: Number.NaN }),
+    '"payload" is NaN',
+  ],
   [() => node.changes('/', {}, () => {}), 'for await'],
   [() => map.set('a', 'b', { TTL: 1 }), 'the closest match is ttl,'],
   [() => session.setData('/', '', { fence: {} }), 'only the writes of recipes take it'],

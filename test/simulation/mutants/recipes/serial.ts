@@ -21,6 +21,15 @@ export const mutants: readonly RecipeMutant<never>[] = [
     seeds: 200,
   },
   {
+    name: 'serial: a grant does not wait for the maps of its session',
+    why: 'the holder reads a value that the previous one has replaced',
+    plan: 'recipes',
+    file: 'src/recipes/mirror/copied-mirror.ts',
+    find: 'if (!this.delaysGrants) return;',
+    replace: 'return;',
+    seeds: 150,
+  },
+  {
     name: 'serial: a key that was read as expired is not deleted',
     why: 'a renewal in flight revives it',
     plan: 'recipes',

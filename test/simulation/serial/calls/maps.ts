@@ -60,17 +60,21 @@ export function trySet(caller: Caller): Promise<Call> {
 export function update(caller: Caller): Promise<Call> {
   const [{ map, key, on }, ttl, throws] = [drawKey(caller), drawTtl(caller), caller.draws('throw')];
   const value = caller.chance.chance(0.15) ? undefined : caller.unique();
-  const write: Step = value === undefined ? { op: 'delete', on } : { op: 'set', on, value, keepTtl: true, ...ttl };
+  const writes: Step[] = value === undefined ? [] : [{ op: 'set', on, value, keepTtl: true, ...ttl }];
   return caller.write('map.update', on, async ({ options, might, pad }) => {
     let steps: Step[] = [];
+    let lacksResult = false;
     const change = (old: string | undefined): string | undefined => {
       const read: Step = { op: 'get', on, value: seen(old) };
       if (throws) throw new Refusal([read]);
-      steps = [read, write];
-      might(steps);
+      steps = [read, ...writes];
+      lacksResult = value === undefined && old !== undefined;
+      if (value !== undefined) might(steps);
       return value && pad(value);
     };
-    const result = await map.update(key, change, { ...options, ...ttl });
+    const result = await map.update(key, change, { ...options, ...ttl }).catch((error) => {
+      throw lacksResult && error.code === 'BAD_ARGUMENTS' ? new Refusal(steps) : error;
+    });
     return [...steps, { op: 'get', on, value: seen(result) }];
   });
 }
