@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { createEnsembleNode, type EnsembleNode, lineLogger, memoryStorage } from 'zab-ensemble';
+import { createEnsembleNode, type EnsembleNode, memoryStorage } from 'zab-ensemble';
 import * as recipes from 'zab-ensemble/recipes';
 
 /* No option is ignored in silence, and no string becomes part of a path without a limit. */
@@ -85,7 +85,6 @@ const CALLS: Record<string, (options: object) => unknown> = {
   'node.changes': (options) => node.changes('/', options),
   'node.tree.reached': (options) => node.tree.reached(0n, options),
   'node.sync': (options) => node.sync(options),
-  lineLogger: (options) => lineLogger(options),
 };
 
 /** Expects the call to fail without a write, and returns the message. */
