@@ -4,10 +4,11 @@ import { assembleReplicaThread } from './assembly/assemble.ts';
 import { ZabError } from './base/model/errors.ts';
 import { asError } from './base/util/assert.ts';
 import { isWarning } from './client/session/logging.ts';
+import { type SecretOption, secretsOf, warnIfWeak } from './io/auth/secrets.ts';
 import { markReplicaThread } from './nodejs/file-storage.ts';
 import { servicesOf } from './nodejs/http/services.ts';
 import { NODE_JS } from './nodejs/platform.ts';
-import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
+import type { ThreadStart } from './nodejs/thread/replica-thread.ts';
 import { withDirectoryCheck } from './nodejs/unused-directories.ts';
 import type { Logger } from './seams/logger.ts';
 import { MemberSearch, type SearchDependencies, type SearchTarget } from './server/node/joining/member-search.ts';
@@ -23,9 +24,6 @@ import { transferred } from './server/thread/transferred.ts';
 const port = parentPort!;
 const post = (message: ToApplication): void => port.postMessage(message, transferred(message));
 
-/** The application emits the warning, unless it already has for its own options. */
-const warn = (text: string): void => port.postMessage({ kind: 'optionWarning', text } satisfies OptionWarning);
-
 const link: ApplicationLink = { post, listen: (received) => void port.on('message', received) };
 
 const BUNDLING_ADVICE =
@@ -40,13 +38,16 @@ function loadModule(url: string): Promise<object> {
   });
 }
 
-async function optionsOf({ options, module, exported }: ThreadStart): Promise<EnsembleNodeOptions> {
-  const own = module === null ? {} : exportedOptions(await loadModule(module), warn);
+async function optionsOf({ options, module, exported }: ThreadStart, logger: Logger): Promise<EnsembleNodeOptions> {
+  const own = module === null ? {} : exportedOptions(await loadModule(module));
   const missing = exported.find((name) => own[name] === undefined);
   if (missing !== undefined) {
     const message = `option ${missing}: the module ${module} must export it for the replica. ${BUNDLING_ADVICE}`;
     throw new ZabError('BAD_OPTIONS', message);
   }
+  // The application's thread has judged its own secret.
+  if (own.clientSecret !== undefined)
+    warnIfWeak('clientSecret', secretsOf('clientSecret', own.clientSecret as SecretOption), logger);
   return { ...options, ...own } as unknown as EnsembleNodeOptions;
 }
 
@@ -63,10 +64,10 @@ async function run(start: ThreadStart): Promise<void> {
     void ((start.isVerbose || isWarning(level)) && lines.logger(level, ...line));
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';
   const { hangTimeout, form } = start;
-  const plan = planReplicaThread({ ...(await optionsOf(start)), logger, audit }, form, NODE_JS, warn);
+  const plan = planReplicaThread({ ...(await optionsOf(start, logger)), logger, audit }, form, NODE_JS);
   lines.account = plan.resolved.account;
   if (start.search !== undefined) return search(start.search, { ...plan.seams, logger });
-  assembleReplicaThread(withDirectoryCheck(plan, warn), { link, services: servicesOf(plan), hangTimeout, lines });
+  assembleReplicaThread(withDirectoryCheck(plan), { link, services: servicesOf(plan), hangTimeout, lines });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

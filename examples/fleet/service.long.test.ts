@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
@@ -27,7 +28,9 @@ async function startService(settings: NodeJS.ProcessEnv) {
 
 test('the service stores concurrent first writes, and survives bad requests', async () => {
   const [port, metricsPort] = await freePorts(2);
-  (await startService({ HOST: '127.0.0.1', PORT: `${port}`, METRICS_PORT: `${metricsPort}` })).stderr.resume();
+  (
+    await startService({ SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}`, METRICS_PORT: `${metricsPort}` })
+  ).stderr.resume();
   const url = `http://127.0.0.1:${port}`;
   await expect.poll(() => fetch(`${url}/flags`).then(({ status }) => status), { timeout: 30_000 }).toBe(200);
   expect((await fetch(`http://127.0.0.1:${metricsPort}/readyz`)).status).toBe(200);
@@ -52,6 +55,12 @@ test('the service stores concurrent first writes, and survives bad requests', as
   expect(await (await fetch(`${url}/flags`)).json()).toEqual({ 'dark mode/eu': { percent: 10 } });
   expect((await fetch(flag, { method: 'DELETE' })).status).toBe(200);
   expect((await fetch(flag)).status).toBe(404);
+});
+
+test('without DISCOVER the service does not start', async () => {
+  const instance = await startService({ HOST: '127.0.0.1', PORT: '0' });
+  const [log, exit] = await Promise.all([text(instance.stderr), once(instance, 'exit')]);
+  expect([log, exit]).toEqual([expect.stringContaining('option discover: is undefined'), [1, null]]);
 });
 
 test('with ENSEMBLE_ID an empty instance waits for that ensemble', async () => {
@@ -101,7 +110,7 @@ test.skipIf(process.platform === 'win32')(
   'a doubled SIGTERM ends it despite unused and stalled connections',
   async () => {
     const [port] = await freePorts(1);
-    const instance = await startService({ HOST: '127.0.0.1', PORT: `${port}` });
+    const instance = await startService({ SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}` });
     instance.stderr.resume();
     await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(true);
     await once(

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsembleNode, lineLogger } from 'zab-ensemble';
 import { openFlags } from './flags.ts';
 
-// Every instance runs this file with the same settings. Without DISCOVER it is a single server.
+// Every instance runs this file with the same settings. With SINGLE=1 it is a single server, for development.
 const {
   DISCOVER: discover,
   SECRET: secret,
@@ -15,14 +15,15 @@ const {
   BACKUP_DIR,
   ENSEMBLE_ID,
   HOST,
+  SINGLE,
 } = process.env;
 // The port for /metrics and /readyz. It offers no administration, so the kubelet can be allowed to reach it.
 const prometheus = METRICS_PORT === undefined ? undefined : { host: HOST ?? '::', port: Number(METRICS_PORT) };
 // Instances with a pinned identity never found an ensemble, not even from a backup. An empty variable pins nothing.
 const ensembleId = ENSEMBLE_ID || undefined;
 const backups = BACKUP_DIR ? { to: BACKUP_DIR, restore: ensembleId === undefined } : undefined;
-// With a SECRET, an unset DISCOVER is an error. Without one it causes a warning.
-const fleet = { discover, secret, ...(discover !== undefined && { name: 'flags', zone, ensembleId, backups }) };
+// An unset DISCOVER is an error, because each instance would otherwise have data and locks of its own.
+const fleet = SINGLE === '1' ? {} : { name: 'flags', discover, secret, zone, ensembleId, backups };
 // As process 1 of a container, Node.js ignores a signal without a handler, and the start can wait for long.
 let stop = (): unknown => process.exit();
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => stop());

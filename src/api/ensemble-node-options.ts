@@ -41,7 +41,7 @@ export interface EnsembleNodeOptions
   readonly listenHost?: string | undefined;
   /**
    * Connects this server to the other members. With a custom transport, `listenHost` and the options for TLS and SASL
-   * between servers have no effect and cause a warning.
+   * between servers are refused.
    *
    * @default `tcpTransport`; for a standalone server, a transport that opens no port
    */

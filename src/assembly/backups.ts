@@ -1,5 +1,4 @@
 import { LogThrottle } from '../base/util/log-throttle.ts';
-import type { Warn } from '../base/validation/rules.ts';
 import { BackupJob } from '../operations/archive/store/backup-job.ts';
 import { directoryStore } from '../operations/archive/store/directory-store.ts';
 import { StoreClient } from '../operations/archive/store/store-client.ts';
@@ -32,7 +31,7 @@ export function fleetBackups(
 ): FleetBackups {
   const { dataDir, dataLogDir, clock, logger } = host;
   const store = typeof to === 'string' ? directoryStore(to, fs, clock) : to;
-  const alarm: Warn = (text) => logger('warn', text);
+  const alarm = (text: string): void => logger('warn', text);
   const clientUntil = (signal: AbortSignal): StoreClient => new StoreClient(store, clock, logger, signal);
   const rota = readOnly ? undefined : new BackupRota(clock.wall());
   const plan = { fleet, dataDir, restore, readOnly, every, keep };

@@ -1,6 +1,5 @@
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { warnerOf } from '../client/session/logging.ts';
 import { planPortableNode } from '../server/options/plan.ts';
 import { assembleNode } from './assemble.ts';
 
@@ -10,5 +9,5 @@ import { assembleNode } from './assemble.ts';
  */
 // biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 export function createNode<Procedures = any>(options: PortableNodeOptions): EnsembleNode<Procedures> {
-  return assembleNode(planPortableNode(options, warnerOf(options)), {}).node;
+  return assembleNode(planPortableNode(options), {}).node;
 }

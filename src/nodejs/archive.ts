@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises';
 import type { ZnodeChange } from '../api/changes.ts';
 import { FILE_MODE_RULE, isFileMode } from '../base/util/file-mode.ts';
-import { emitHostWarning } from '../base/util/host-warning.ts';
+import { checkNames } from '../base/validation/rules.ts';
 import { badArgument } from '../client/session/arguments.ts';
-import { checkOptions } from '../client/session/call-options.ts';
+import { defaultLogger } from '../client/session/logging.ts';
 import { WAIT_FILE } from '../io/storage/layout.ts';
 import { isMarker } from '../io/storage/quarantine.ts';
 import type { PageArchive } from '../operations/admin/page-archive.ts';
@@ -53,8 +53,8 @@ const FILES_ONLY = 'Only the files are read: back up a custom storage with the o
  *
  * Rejects with BAD_ARGUMENTS if the moment precedes the oldest files, or if `dataDir` is not a data directory.
  */
-export function openAt(dataDir: string, moment: Moment, options: ArchiveOptions = {}): Promise<PastTree> {
-  checkOptions({ call: 'openAt', takes: OPTIONS }, options);
+export async function openAt(dataDir: string, moment: Moment, options: ArchiveOptions = {}): Promise<PastTree> {
+  checkNames(options, OPTIONS);
   return portableOpenAt(dataDir, moment, { ...options, ...hostParts(options) });
 }
 
@@ -74,7 +74,7 @@ export function history(
   path: string,
   options: HistoryOptions = {},
 ): AsyncGenerator<ZnodeChange, void, undefined> {
-  checkOptions({ call: 'history', takes: ['recursive', ...OPTIONS] }, options);
+  checkNames(options, ['recursive', ...OPTIONS]);
   return portableHistory(dataDir, path, { ...options, ...hostParts(options) });
 }
 
@@ -89,8 +89,8 @@ export interface BackupOptions extends Omit<PortableBackupOptions, HostParts>, A
  * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError if data is corrupt or missing.
  */
 export async function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
-  checkOptions({ call: 'backup', takes: ['moment', ...OPTIONS] }, options);
-  warnOfStorageMarker(dataDir, FILES_ONLY, emitHostWarning);
+  checkNames(options, ['moment', ...OPTIONS]);
+  warnOfStorageMarker(dataDir, FILES_ONLY, defaultLogger);
   return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts(options, [target]) });
 }
 
@@ -104,8 +104,8 @@ export async function backup(dataDir: string, target: string, options: BackupOpt
  * the process, if the directory is in use.
  */
 export async function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
-  checkOptions({ call: 'restore', takes: OPTIONS }, options);
-  warnOfStorageMarker(source, FILES_ONLY, emitHostWarning);
+  checkNames(options, OPTIONS);
+  warnOfStorageMarker(source, FILES_ONLY, defaultLogger);
   const restored = await portableRestore(withSlashes(source), dataDir, {
     ...options,
     ...hostParts(options, [dataDir, options.dataLogDir]),

@@ -2,7 +2,6 @@ import { realpathSync } from 'node:fs';
 import { ZabError } from '../base/model/errors.ts';
 import { acrossCopies } from '../base/util/across-copies.ts';
 import { monotonicNow, setTimeout } from '../base/util/host-timers.ts';
-import type { Warn } from '../base/validation/rules.ts';
 import { loggerOf } from '../client/session/logging.ts';
 import type { Logger, ObjectLogger } from '../seams/logger.ts';
 import type { LocalNode } from '../server/node/ensemble-node.ts';
@@ -35,11 +34,7 @@ export interface ClaimOptions {
  * Runs `start` unless another node of this process is starting or running in the directory. With a `releaseTimeout` the
  * application has asked for the wait, so that only causes a warning.
  */
-export async function startInDirectory(
-  options: ClaimOptions,
-  warn: Warn,
-  start: () => Promise<LocalNode>,
-): Promise<LocalNode> {
+export async function startInDirectory(options: ClaimOptions, start: () => Promise<LocalNode>): Promise<LocalNode> {
   const { dataDir, releaseTimeout, signal } = options;
   const claims = acrossCopies('claimed-directories', () => new Set<Claim>());
   const earlier = [...claims].filter((claim) => realPath(claim.dataDir) === realPath(dataDir));
@@ -51,13 +46,11 @@ export async function startInDirectory(
   try {
     if (isTaken()) {
       const staysTaken = lastsForGrace(isTaken);
+      const logger = loggerOf(options.logger);
       if (releaseTimeout !== undefined)
-        void staysTaken.then((stays) => stays && claims.has(own) && warn(adviceFor(dataDir)));
+        void staysTaken.then((stays) => stays && claims.has(own) && logger('warn', adviceFor(dataDir)));
       else {
-        loggerOf(options.logger)(
-          'info',
-          `waiting up to ${GRACE} ms for the previous node of this process to begin stopping`,
-        );
+        logger('info', `waiting up to ${GRACE} ms for the previous node of this process to begin stopping`);
         if (await staysTaken) throw new ZabError('DIRECTORY_LOCKED', adviceFor(dataDir));
       }
     }

@@ -1,10 +1,9 @@
 import type { Session } from '../api/session.ts';
 import { detached } from '../base/util/detached.ts';
 import { MemoryAccount } from '../base/util/memory-account.ts';
-import { checkedCopy, warnIneffective } from '../base/validation/rules.ts';
+import { checkedCopy, refuseIneffective } from '../base/validation/rules.ts';
 import { connectSession } from '../client/remote/connect.ts';
 import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/remote/options.ts';
-import { warnerOf } from '../client/session/logging.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
@@ -40,11 +39,10 @@ export async function connect<Procedures = any>(
   servers: string,
   options: ConnectOptions = {},
 ): Promise<Session<Procedures>> {
-  const warn = warnerOf(options);
-  const checked = checkedCopy(options ?? {}, CONNECT_RULES, warn);
+  const checked = checkedCopy(options ?? {}, CONNECT_RULES);
   if (checked.secret !== undefined && checked.tls !== undefined) throw secretWithTls();
   if (checked.sockets)
-    warnIneffective(checked, ['tls'], 'with the option sockets: pass it to nodeSockets as connectTls', warn);
+    refuseIneffective(checked, ['tls'], 'with the option sockets: pass it to nodeSockets as connectTls');
   const {
     tls,
     sockets = nodeSockets({ connectTls: tls }),

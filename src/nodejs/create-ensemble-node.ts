@@ -9,8 +9,7 @@ import { type AssembledNode, assembleApplication, assembleNode } from '../assemb
 import { fleetBackups } from '../assembly/backups.ts';
 import { detached } from '../base/util/detached.ts';
 import { hostName } from '../base/util/host-process.ts';
-import type { Warn } from '../base/validation/rules.ts';
-import { loggerOf, warnerOf } from '../client/session/logging.ts';
+import { loggerOf } from '../client/session/logging.ts';
 import { startInstance } from '../operations/fleet/instance.ts';
 import type { InstanceHost } from '../operations/fleet/instance-host.ts';
 import type { LocalNode, NodeExtras } from '../server/node/ensemble-node.ts';
@@ -35,8 +34,8 @@ import { membershipStore } from './zoo-cfg/stored-members.ts';
 
 /**
  * Creates one of a fixed list of members in this process. Most applications want the next form, a fleet. This one
- * does nothing until `start()` is called. Throws a ZabError with code BAD_OPTIONS for an invalid option, and emits a
- * warning for an unknown one.
+ * does nothing until `start()` is called. Throws a ZabError with code BAD_OPTIONS for an option that is invalid,
+ * unknown or without effect.
  *
  * In every form, the type of the `procedures` object as the type argument makes {@link Session.call} check names,
  * arguments and results.
@@ -80,16 +79,15 @@ export function createEnsembleNode<Procedures = any>(
 export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   // Each way to start makes a plan from the options, finds its ensemble if it has to, and ends in `buildNode`.
   return detached(() => {
-    const warn = warnerOf(options);
     switch (wayToStart(options)) {
       case 'member':
-        return buildStaticNode(planMember(options as EnsembleNodeOptions, NODE_JS, warn), warn);
+        return buildStaticNode(planMember(options as EnsembleNodeOptions, NODE_JS));
       case 'single':
-        return startSingleServer(options as SingleServerOptions, warn);
+        return startSingleServer(options as SingleServerOptions);
       case 'join':
-        return join(options as JoinOptions, warn);
+        return join(options as JoinOptions);
       case 'fleet':
-        return startInFleet(options as FleetOptions, warn);
+        return startInFleet(options as FleetOptions);
     }
   });
 }
@@ -100,7 +98,6 @@ export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> |
  */
 function buildNode(
   plan: NodePlan,
-  warn: Warn,
   { services = [], startReport }: Pick<NodeExtras, 'services' | 'startReport'> = {},
 ): AssembledNode {
   const { resolved, thread } = plan;
@@ -109,30 +106,29 @@ function buildNode(
   const ports = servicesOf(plan);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
   const parts = { sessionRecord, startReport };
-  if (thread === null)
-    return assembleNode(withDirectoryCheck(plan, warn), { ...parts, services: [...ports, ...services] });
+  if (thread === null) return assembleNode(withDirectoryCheck(plan), { ...parts, services: [...ports, ...services] });
   return assembleApplication(resolved, {
     ...parts,
     services,
-    open: () => startThread(`replica ${resolved.id}`, thread, warn),
+    open: () => startThread(`replica ${resolved.id}`, thread),
     audit: typeof audit === 'function' ? audit : undefined,
   });
 }
 
 /** A node that needs no search for its ensemble, so that its own start is all there is to report. */
-function buildStaticNode(plan: NodePlan, warn: Warn): LocalNode {
+function buildStaticNode(plan: NodePlan): LocalNode {
   const { id, clock, logger } = plan.resolved;
-  return buildNode(plan, warn, { startReport: new StartReport(`server ${id}`, clock, logger) }).node;
+  return buildNode(plan, { startReport: new StartReport(`server ${id}`, clock, logger) }).node;
 }
 
-async function startSingleServer(given: SingleServerOptions, warn: Warn): Promise<EnsembleNode> {
-  const plan = planSingleServer(given, NODE_JS, warn);
-  const node = buildStaticNode(plan, warn);
+async function startSingleServer(given: SingleServerOptions): Promise<EnsembleNode> {
+  const plan = planSingleServer(given, NODE_JS);
+  const node = buildStaticNode(plan);
   const { dataDir, storage } = plan.options;
   if (dataDir === undefined || storage !== undefined) return startOrStop(node);
   // Only a `releaseTimeout` that the application has set makes it wait for a node of its own process.
   const claim = { ...plan.options, dataDir, releaseTimeout: given.releaseTimeout };
-  return startInDirectory(claim, warn, () => startOrStop(node));
+  return startInDirectory(claim, () => startOrStop(node));
 }
 
 async function startOrStop(node: LocalNode): Promise<LocalNode> {
@@ -145,8 +141,8 @@ async function startOrStop(node: LocalNode): Promise<LocalNode> {
   }
 }
 
-async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
-  const plan = planJoin(given, NODE_JS, warn);
+async function join(given: JoinOptions): Promise<EnsembleNode> {
+  const plan = planJoin(given, NODE_JS);
   const { options, provisional } = plan;
   const { thread } = provisional;
   checkCertificates(provisional);
@@ -155,13 +151,13 @@ async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
     memory: options.dataDir === undefined ? null : membershipStore(options.dataDir, options.fileMode),
     hasStorage: thread === null,
     search: (target) =>
-      thread?.module ? searchInThread(thread, target, parts, warn) : new MemberSearch(target, parts).found,
-    create: (found) => buildNode(plan.final(found), warn).node,
+      thread?.module ? searchInThread(thread, target, parts) : new MemberSearch(target, parts).found,
+    create: (found) => buildNode(plan.final(found)).node,
   });
 }
 
-async function startInFleet(given: FleetOptions, warn: Warn): Promise<EnsembleNode> {
-  const { checked, fleet, backups, provisional, final } = planInstance(given, NODE_JS, warn);
+async function startInFleet(given: FleetOptions): Promise<EnsembleNode> {
+  const { checked, fleet, backups, provisional, final } = planInstance(given, NODE_JS);
   const { dataDir, fileMode, signal } = checked;
   const { clock, random, releaseTimeout } = provisional.resolved;
   checkCertificates(provisional);
@@ -179,11 +175,10 @@ async function startInFleet(given: FleetOptions, warn: Warn): Promise<EnsembleNo
     clock,
     random,
     releaseTimeout,
-    warn,
-    create: (found, service) => (assembled = buildNode(final(found), warn, { services: [service] })),
+    create: (found, service) => (assembled = buildNode(final(found), { services: [service] })),
   };
   const job = backups && fleetBackups(withAbsoluteStore(backups), fleet.name, nodeFileSystem({ fileMode }), host);
-  const node = await startInDirectory(checked, warn, () => startInstance(fleet, { ...host, backups: job?.source }));
+  const node = await startInDirectory(checked, () => startInstance(fleet, { ...host, backups: job?.source }));
   job?.start(assembled!);
   return node;
 }

@@ -1,6 +1,5 @@
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { checkedCopy, warnIneffective } from '../base/validation/rules.ts';
-import { warnerOf } from '../client/session/logging.ts';
+import { checkedCopy, refuseIneffective } from '../base/validation/rules.ts';
 import {
   type FileStorageOptions as PortableFileOptions,
   fileStorage as portableFileStorage,
@@ -34,9 +33,9 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
  * server at a time can have the directory open.
  */
 export function fileStorage(options: FileStorageOptions): Storage {
-  const { fs, fileMode, ...rest } = checkedCopy(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
+  const { fs, fileMode, ...rest } = checkedCopy(options, FILE_STORAGE_RULES, ['dataDir']);
   if (fs !== undefined) {
-    warnIneffective(options, ['fileMode'], 'with the option fs, which creates the files', warnerOf());
+    refuseIneffective(options, ['fileMode'], 'with the option fs, which creates the files');
     return portableFileStorage({ ...rest, fs: recordingLocks(fs), gunzip: nodeGunzip });
   }
   const settings = withAbsolutePaths(rest, 'dataDir', 'dataLogDir');

@@ -1,5 +1,4 @@
-import { checkedCopy, warnIneffective } from '../base/validation/rules.ts';
-import { warnerOf } from '../client/session/logging.ts';
+import { checkedCopy, refuseIneffective } from '../base/validation/rules.ts';
 import { resolveQuorumAuth } from '../io/transport/quorum-handshake.ts';
 import {
   type TcpTransportOptions as PortableTcpOptions,
@@ -20,7 +19,7 @@ export interface TcpTransportOptions
     Pick<NodeSocketsOptions, 'lookup'>,
     QuorumSecurity {
   /**
-   * The sockets to use. If set, `lookup` and the TLS options have no effect and cause a warning.
+   * The sockets to use. They cannot be combined with `lookup` or the TLS options.
    *
    * @default `nodeSockets({ lookup })`
    */
@@ -35,9 +34,8 @@ export interface TcpTransportOptions
  * PORT_UNAVAILABLE.
  */
 export function tcpTransport(options: TcpTransportOptions = {}): Transport {
-  const warn = warnerOf();
-  const checked = checkedCopy(options, TCP_TRANSPORT_RULES, warn);
-  if (checked.sockets) warnIneffective(checked, [...QUORUM_TLS, 'lookup'], 'with the option sockets', warn);
+  const checked = checkedCopy(options, TCP_TRANSPORT_RULES);
+  if (checked.sockets) refuseIneffective(checked, [...QUORUM_TLS, 'lookup'], 'with the option sockets');
   return uncheckedTransport(checked);
 }
 
@@ -54,8 +52,7 @@ export function uncheckedTransport(options: TcpTransportOptions): Transport {
 
 /** Creates sockets backed by Node.js TCP connections, with or without TLS. Throws BAD_OPTIONS for invalid options. */
 export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
-  const warn = warnerOf();
-  const checked = checkedCopy(options, NODE_SOCKETS_RULES, warn);
-  if (checked.listenTls === undefined) warnIneffective(checked, ['portUnification'], 'without listenTls', warn);
+  const checked = checkedCopy(options, NODE_SOCKETS_RULES);
+  if (checked.listenTls === undefined) refuseIneffective(checked, ['portUnification'], 'without listenTls');
   return uncheckedSockets(checked);
 }

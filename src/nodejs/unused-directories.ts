@@ -1,7 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { acrossCopies } from '../base/util/across-copies.ts';
-import type { Warn } from '../base/validation/rules.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Transport } from '../seams/transport.ts';
 import type { NodePlan } from '../server/options/plan.ts';
@@ -40,13 +39,14 @@ export function recordingLocks(fs: FileSystem): FileSystem {
  * The options for the replica of a plan, with which its start marks and warns of directories that `storage` does not
  * use. A replica that uses the files of a marked directory warns too.
  */
-export function withDirectoryCheck({ options, resolved }: NodePlan, warn: Warn): ResolvedOptions {
+export function withDirectoryCheck({ options, resolved }: NodePlan): ResolvedOptions {
   const { storage, dataDir, dataLogDir, fileMode } = options;
+  const { logger } = resolved;
   const warnIfStale = (): void =>
     warnOfStorageMarker(
       dataDir,
       'This node uses the files: if that is a mistake, set the option storage as before',
-      warn,
+      logger,
     );
   if (storage === undefined) warnIfStale();
   if (storage === undefined || (dataDir ?? dataLogDir) === undefined) return resolved;
@@ -59,11 +59,12 @@ export function withDirectoryCheck({ options, resolved }: NodePlan, warn: Warn):
     for (const [name, directory] of Object.entries({ dataDir, ...(dataLogDir !== dataDir && { dataLogDir }) })) {
       if (directory === undefined || openDirectories().has(realPath(directory))) continue;
       if (holdsHistory(directory))
-        warn(
+        logger(
+          'warn',
           `option ${name}: ${directory} holds a transaction log or snapshots, which this node does not read because storage is set. Those files lack every write made with storage. Once the storage has all the data that you need, move the folder version-2 away`,
         );
       else if (name === 'dataLogDir')
-        warn('option dataLogDir has no effect with the option storage: pass it to fileStorage');
+        logger('warn', 'option dataLogDir has no effect with the option storage: pass it to fileStorage');
     }
     resolved.transport.open(...args);
   };

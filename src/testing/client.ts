@@ -1,8 +1,8 @@
 import type { Session } from '../api/session.ts';
-import { checkedCopy } from '../base/validation/rules.ts';
+import { checkedCopy, checkNames } from '../base/validation/rules.ts';
 import { connectSession } from '../client/remote/connect.ts';
 import { LISTENER_FAILED, silent } from '../client/session/listeners.ts';
-import { loggerOf, warnerOf } from '../client/session/logging.ts';
+import { loggerOf } from '../client/session/logging.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { CONNECT_SESSION_RULES } from '../server/options/tables.ts';
 import type { ClientOptions, ClientProgram, SimulatedClient } from './api/client.ts';
@@ -73,6 +73,7 @@ export class SimClient implements SimulatedClient {
   }
 
   crash(options: { power?: boolean | undefined } = {}): void {
+    checkNames(options, ['power']);
     const { machine } = this;
     if (!machine.up) return;
     const how = options.power ? 'power' : 'process';
@@ -117,7 +118,7 @@ export class SimClient implements SimulatedClient {
     const { machine, sockets, chance, addresses, serverAt, did } = this.#setup;
     const events = new WireEvents(did);
     const session = await connectSession(addresses(servers) + chroot, {
-      ...checkedCopy(options, CONNECT_SESSION_RULES, warnerOf(options)),
+      ...checkedCopy(options, CONNECT_SESSION_RULES),
       clock: machine.clock,
       random: chance.fork(`session ${++this.#sessions}`),
       sockets: tapSockets(sockets, serverAt, wire === undefined ? [events] : [events, wire]),

@@ -2,9 +2,9 @@ import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Storage } from '../seams/storage.ts';
 import { customStorage } from '../server/options/seams.ts';
+import { hint } from './hint.ts';
 import type { ProcessParts } from './simulation-options.ts';
 import type { Machine } from './time/machine.ts';
-import { warnOnce } from './warn-once.ts';
 
 const NAME = 'simulation.storage()';
 
@@ -60,7 +60,7 @@ export class CustomStore {
       this.usesDisk = true;
       return (this.current = undefined);
     }
-    const storage = customStorage(own, NAME, warnOnce);
+    const storage = customStorage(own, NAME, (_, text) => hint(text));
     onKill.add(() => this.#abandon(own));
     const whileAlive = (arg: unknown): unknown =>
       typeof arg === 'function'
@@ -83,7 +83,7 @@ export class CustomStore {
     if (this.usesDisk) return;
     this.#hasEnded = true;
     if (this.#machine.up) this.current?.close(() => {});
-    for (const storage of this.#abandoned) customStorage(storage, NAME, warnOnce).close(() => {});
+    for (const storage of this.#abandoned) customStorage(storage, NAME, (_, text) => hint(text)).close(() => {});
   }
 
   #abandon(storage: Storage): void {

@@ -22,6 +22,7 @@ import type { ZnodeTree } from '../tree/tree.ts';
 import { CustomStore } from './custom-store.ts';
 import { SimDisk } from './disk/disk.ts';
 import type { Remains } from './disk/disk-faults.ts';
+import { hint } from './hint.ts';
 import { tell } from './journal/events.ts';
 import type { ProbeFanOut } from './probes/fan-out.ts';
 import type { Probe } from './probes/probe.ts';
@@ -33,7 +34,6 @@ import { SlowWalk } from './slow-walk.ts';
 import { type Delay, openThread } from './threads.ts';
 import type { Chance } from './time/chance.ts';
 import type { Machine } from './time/machine.ts';
-import { warnOnce } from './warn-once.ts';
 
 export const DATA_DIR = '/data';
 /** Bytes that an application may leave unread before it gets a new tree: few, so that this happens. */
@@ -255,7 +255,7 @@ export abstract class SimServer {
     else if (level !== 'debug') kernel.note(this.id, () => `${level}: ${message}${describeFields(fields)}`);
     // A trace has no stacks, which depend on where the program is installed.
     if (typeof fields.stack === 'string' && 'procedure' in fields)
-      warnOnce(`the procedure ${fields.procedure} threw`, fields.stack);
+      hint(`the procedure ${fields.procedure} threw`, fields.stack);
     if (message === LISTENER_FAILED) kernel.fail(asError(fields.error));
   }
 

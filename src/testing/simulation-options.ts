@@ -1,18 +1,16 @@
 import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { ZabError } from '../base/model/errors.ts';
 import { boolean, checkedCopy, checkedWithRange, fields, type OptionRules } from '../base/validation/rules.ts';
-import { warnerOf } from '../client/session/logging.ts';
+import { optionError } from '../base/validation/values.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
 import { NODE_RULES } from '../server/options/tables.ts';
-import { type Reasons, withoutUnusable } from './ensemble/node-options.ts';
+import { type Reasons, refuseUnusable } from './ensemble/node-options.ts';
 import type { Chance } from './time/chance.ts';
-import { warnOnce } from './warn-once.ts';
 
 const QUORUM_PORT = 2888;
 const ELECTION_PORT = 3888;
@@ -139,7 +137,7 @@ const FLEET_RULE = fields({ voters: checkedWithRange, replaceAfter: checkedWithR
 
 const RULES: OptionRules<SimulationOptions> = {
   seed: checkedWithRange,
-  fleet: (value, ...rest) => (typeof value === 'object' ? FLEET_RULE : boolean)(value, ...rest),
+  fleet: (value, name) => (typeof value === 'object' ? FLEET_RULE : boolean)(value, name),
   servers: checkedWithRange,
   observers: checkedWithRange,
   ensemble: checkedWithRange,
@@ -157,12 +155,12 @@ const RULES: OptionRules<SimulationOptions> = {
   simulateGlobals: boolean,
 };
 
-/** Warns of a misspelt option and refuses one without effect, with which a run would test something else. */
+/** Refuses an option that is unknown or has no effect, with which a run would test something else. */
 export function checkSimulationOptions(options: SimulationOptions): void {
-  const { fleet, servers = 3, observers, transport } = checkedCopy(options, RULES, warnOnce);
+  const { fleet, servers = 3, observers, transport } = checkedCopy(options, RULES);
   if (!fleet) return;
   const refuse = (option: string, why: string): never => {
-    throw new ZabError('BAD_OPTIONS', `option ${option}: not available with fleet: ${why}`);
+    throw optionError(option, `not available with fleet: ${why}`);
   };
   if (transport !== undefined) refuse('transport', 'the instances connect over TCP');
   if (observers) refuse('observers', 'count them in servers');
@@ -184,10 +182,10 @@ const SIMULATED: Reasons = {
 
 /** The checked options of every node, with the defaults of a simulation. */
 export function sharedOptionsOf({ ensemble }: SimulationOptions): SharedOptions {
-  const usable = withoutUnusable({ ...ensemble }, 'the option ensemble of a simulation', SIMULATED, warnOnce);
+  refuseUnusable(ensemble ?? {}, 'the option ensemble of a simulation', SIMULATED);
   return {
     digest: true,
-    ...checkedCopy<SharedOptions>({ clientPort: CLIENT_PORT, ...usable }, NODE_RULES, warnerOf()),
+    ...checkedCopy<SharedOptions>({ clientPort: CLIENT_PORT, ...ensemble }, NODE_RULES),
   };
 }
 

@@ -4,6 +4,7 @@ import type { Session, SessionOptions } from '../api/session.ts';
 import { ZabError } from '../base/model/errors.ts';
 import { formatZxid } from '../base/model/zxid.ts';
 import { asError } from '../base/util/assert.ts';
+import { checkNames } from '../base/validation/rules.ts';
 import { show } from '../base/validation/values.ts';
 import { badArgument } from '../client/session/arguments.ts';
 import type { Clock } from '../seams/clock.ts';
@@ -420,8 +421,9 @@ export class Simulator implements Simulation {
   }
 
   crash(id: number, options: { power?: boolean | undefined; remains?: Remains | undefined } = {}): void {
+    checkNames(options, ['power', 'remains']);
     const client = this.#clientAt(id);
-    if (client !== undefined) return client.crash(options);
+    if (client !== undefined) return client.crash({ power: options.power });
     const server = this.#server(id);
     if (!server.machine.up) return void this.#present(id);
     const how = options.power ? 'power' : 'process';
@@ -430,12 +432,14 @@ export class Simulator implements Simulation {
   }
 
   async stop(id: number, options: { node?: boolean | undefined } = {}): Promise<void> {
+    checkNames(options, ['node']);
     const server = this.#server(id);
     if (server.state !== 'down') await this.#end(server, () => server.stop());
     if (!options.node) this.crash(id);
   }
 
   async shutdown(id: number, options: { timeout?: number | undefined } = {}): Promise<void> {
+    checkNames(options, ['timeout']);
     const server = this.#present(id);
     if (server.state !== 'down') {
       tell(this.kernel, id, 'process', 'gets SIGTERM');
@@ -449,6 +453,7 @@ export class Simulator implements Simulation {
   }
 
   restart(id: number, options: { node?: boolean | undefined } = {}): void {
+    checkNames(options, ['node']);
     const client = this.#clientAt(id);
     if (client !== undefined) return client.restart();
     const server = this.#present(id);
@@ -487,6 +492,7 @@ export class Simulator implements Simulation {
   // ---- network ----
 
   partition(groupA: readonly number[], groupB: readonly number[], options: PartitionOptions = {}): void {
+    checkNames(options, ['oneWay']);
     const [a, b] = [groupA, groupB].map((group) => group.map((id) => (id < FIRST_CLIENT ? id : whoIs(id))).join());
     this.kernel.note(0, `partition: ${a} ${options.oneWay ? '-/->' : '|'} ${b}`);
     this.network.partition(groupA, groupB, options);

@@ -3,10 +3,10 @@ import type { PortableNodeOptions } from '../api/node-options.ts';
 import { tcpTransport } from '../io/transport/tcp.ts';
 import type { Transport } from '../seams/transport.ts';
 import { customTransport } from '../server/options/seams.ts';
+import { hint } from './hint.ts';
 import { tapTransport } from './probes/taps.ts';
 import { type ServerSetup, SimServer } from './server.ts';
 import type { Chance } from './time/chance.ts';
-import { warnOnce } from './warn-once.ts';
 
 /** A simulated server that has the members in its options. */
 export class StaticMember extends SimServer {
@@ -23,7 +23,7 @@ export class StaticMember extends SimServer {
     const { simulation, sockets } = this.setup;
     const own = simulation.transport?.(this.parts);
     this.#transport = tapTransport(
-      own ? customTransport(own, 'simulation.transport()', warnOnce) : tcpTransport({ sockets }),
+      own ? customTransport(own, 'simulation.transport()', (_, text) => hint(text)) : tcpTransport({ sockets }),
       this.tapped,
     );
     super.createSeams();

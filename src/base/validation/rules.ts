@@ -1,57 +1,49 @@
 import { ZabError } from '../model/errors.ts';
 import { suggestion } from '../util/closest.ts';
+import { optionError } from './values.ts';
 
 /*
  * Validates an options object against a table of rules. An error names the type of an invalid value but never the
  * value, which might be a misplaced secret. Negative, fractional and non-finite numbers are the exception.
  */
 
-/** Reports an option that is unknown or has no effect. */
-export type Warn = (message: string) => void;
-
 /** Checks the value of the option `name`, and returns the value to use. Throws BAD_OPTIONS. */
-export type OptionRule = (value: unknown, name: string, warn: Warn) => unknown;
+export type OptionRule = (value: unknown, name: string) => unknown;
 
 /** A rule for every option of `Options`: the compiler rejects a table that lacks one. */
 export type OptionRules<Options> = Readonly<Record<keyof Options, OptionRule>>;
 
-/** A checked copy of `options`, without those that are unknown or undefined. */
+/** A checked copy of `options`, without those that are undefined. Throws BAD_OPTIONS. */
 export function checkedCopy<Options extends object>(
   options: Options,
   rules: OptionRules<Options>,
-  warn: Warn,
   required: readonly (keyof Options)[] = [],
 ): Options {
-  return fields(rules, { required })(options, '', warn) as Options;
+  return fields(rules, required)(options, '') as Options;
 }
 
-interface FieldsSettings<Options> {
-  readonly required?: readonly (keyof Options)[];
-  /** Keeps unknown fields in the copy, for another library that might support them. */
-  readonly keepsUnknown?: boolean;
+/** Throws BAD_OPTIONS unless `options` is an object whose defined fields are all `known`. `name` is its own name. */
+export function checkNames(options: unknown, known: readonly string[], name = ''): void {
+  const given = record(options, name || '(all)') as Readonly<Record<string, unknown>>;
+  const key = Object.keys(given).find((key) => !known.includes(key) && given[key] !== undefined);
+  if (key === undefined) return;
+  const shown = /^[\w$.-]+$/.test(key) ? key : JSON.stringify(key);
+  const meant = suggestion(key, known);
+  const match = meant === undefined ? '' : `; the closest match is ${pathOf(name, meant)}`;
+  throw new ZabError('BAD_OPTIONS', `option ${pathOf(name, shown)} is unknown${match}`);
 }
+
+const pathOf = (name: string, key: string): string => (name === '' ? key : `${name}.${key}`);
 
 /** An object of options. */
-export function fields<Options>(
-  rules: OptionRules<Options>,
-  { required = [], keepsUnknown = false }: FieldsSettings<Options> = {},
-): OptionRule {
+export function fields<Options>(rules: OptionRules<Options>, required: readonly (keyof Options)[] = []): OptionRule {
   const known = Object.keys(rules) as (keyof Options & string)[];
-  return (value, name, warn) => {
-    const given = record(value, name || '(all)', warn) as Readonly<Record<string, unknown>>;
-    const prefix = name === '' ? '' : `${name}.`;
+  return (value, name) => {
+    checkNames(value, known, name);
     const copy: [string, unknown][] = [];
-    for (const key of Object.keys(given)) {
-      if (Object.hasOwn(rules, key) || given[key] === undefined) continue;
-      const shown = /^[\w$.-]+$/.test(key) ? key : JSON.stringify(key);
-      const meant = suggestion(key, known);
-      const match = meant === undefined ? '' : `; the closest match is ${prefix}${meant}`;
-      warn(`option ${prefix}${shown} is unknown${match}`);
-      if (keepsUnknown) copy.push([key, given[key]]);
-    }
     for (const key of known) {
-      const field = given[key];
-      if (field !== undefined || required.includes(key)) copy.push([key, rules[key](field, prefix + key, warn)]);
+      const field = (value as Options)[key];
+      if (field !== undefined || required.includes(key)) copy.push([key, rules[key](field, pathOf(name, key))]);
     }
     return Object.fromEntries(copy);
   };
@@ -61,7 +53,7 @@ export function fields<Options>(
 export function typed(expected: string, accepts: (value: unknown) => boolean): OptionRule {
   return (value, name) => {
     if (accepts(value)) return value;
-    throw new ZabError('BAD_OPTIONS', `option ${name}: must be ${expected}, not ${typeName(value)}`);
+    throw optionError(name, `must be ${expected}, not ${typeName(value)}`);
   };
 }
 
@@ -93,7 +85,7 @@ export function withMethods(...methods: readonly string[]): OptionRule {
   return (value, name) => {
     const problem = methodsProblem(value, methods);
     if (problem === undefined) return value;
-    throw new ZabError('BAD_OPTIONS', `option ${name}: ${problem}`);
+    throw optionError(name, problem);
   };
 }
 
@@ -102,12 +94,9 @@ const hasMethod = (value: unknown, method: string): boolean =>
 
 export const isThenable = (value: unknown): value is PromiseLike<unknown> => hasMethod(value, 'then');
 
-export const missingMethods = (value: unknown, methods: readonly string[]): string[] =>
-  methods.filter((method) => !hasMethod(value, method));
-
 /** Says why `value` is not an object with these methods. Undefined if it is one. */
 export function methodsProblem(value: unknown, methods: readonly string[]): string | undefined {
-  const missing = missingMethods(value, methods);
+  const missing = methods.filter((method) => !hasMethod(value, method));
   if (missing.length === 0) return undefined;
   const rule = `must be an object with ${methods.join(', ')}`;
   if (typeof value === 'function') return `${rule}, not a function: if it creates one, pass its result`;
@@ -119,34 +108,33 @@ export function methodsProblem(value: unknown, methods: readonly string[]): stri
 const list: OptionRule = typed('a list', Array.isArray);
 
 export function listOf(rule: OptionRule): OptionRule {
-  return (value, name, warn) =>
-    Array.from(list(value, name, warn) as unknown[], (item, i) => rule(item, `${name}[${i}]`, warn));
+  return (value, name) => Array.from(list(value, name) as unknown[], (item, i) => rule(item, `${name}[${i}]`));
 }
 
 /** Null counts as absent. */
 export function orNull(rule: OptionRule): OptionRule {
-  return (value, name, warn) => (value === null ? undefined : rule(value, name, warn));
+  return (value, name) => (value === null ? undefined : rule(value, name));
 }
 
 /** A value, or a function whose results are validated. As long as it returns the same object, so does the wrapper. */
 export function renewable(rule: OptionRule): OptionRule {
-  return (source, name, warn) => {
-    if (typeof source !== 'function') return rule(source, name, warn);
+  return (source, name) => {
+    if (typeof source !== 'function') return rule(source, name);
     let last: { readonly given: unknown; readonly checked: unknown } | null = null;
     return (): unknown => {
       const given: unknown = source();
-      if (last === null || last.given !== given) last = { given, checked: rule(given, name, warn) };
+      if (last === null || last.given !== given) last = { given, checked: rule(given, name) };
       return last.checked;
     };
   };
 }
 
-/** Warns about each of the named options that is set although it has no effect because of `reason`. */
-export function warnIneffective<Options>(
+/** Throws BAD_OPTIONS if one of the named options is set. `reason` completes the phrase "has no effect". */
+export function refuseIneffective<Options>(
   options: Options,
   names: readonly (keyof Options & string)[],
   reason: string,
-  warn: Warn,
 ): void {
-  for (const name of names) if (options[name]) warn(`option ${name} has no effect ${reason}`);
+  const name = names.find((name) => options[name] !== undefined && options[name] !== false);
+  if (name !== undefined) throw new ZabError('BAD_OPTIONS', `option ${name} has no effect ${reason}`);
 }

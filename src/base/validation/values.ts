@@ -3,9 +3,12 @@ import { MAX_INT } from '../util/integer.ts';
 
 /* Checks of a single value, whose errors name the option, the rule and the value. They know no particular option. */
 
-export function badOption(option: string, rule: string, value: unknown): ZabError {
-  return new ZabError('BAD_OPTIONS', `option ${option}: ${rule}, not ${show(value)}`);
-}
+/** An error that does not show the value, which might be a secret. */
+export const optionError = (option: string, problem: string): ZabError =>
+  new ZabError('BAD_OPTIONS', `option ${option}: ${problem}`);
+
+export const badOption = (option: string, rule: string, value: unknown): ZabError =>
+  optionError(option, `${rule}, not ${show(value)}`);
 
 /** Validates an integer option, and returns it. */
 export function integerOption(option: string, value: unknown, min: number, max = MAX_INT): number {

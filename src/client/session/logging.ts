@@ -1,8 +1,6 @@
 import { detached } from '../../base/util/detached.ts';
 import { messageOf, stacksOf } from '../../base/util/exceptions.ts';
-import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { printable, printableLines } from '../../base/util/printable.ts';
-import type { Warn } from '../../base/validation/rules.ts';
 import type { Logger, LogLevel, ObjectLogger } from '../../seams/logger.ts';
 
 type Fields = NonNullable<Parameters<Logger>[2]>;
@@ -20,7 +18,7 @@ const hasLevels = (value: unknown): value is ObjectLogger =>
 
 export const isWarning = (level: LogLevel): boolean => level === 'warn' || level === 'error';
 
-/** Writes warnings and errors to standard error. They are no process warnings, which an application may make fatal. */
+/** Writes warnings and errors to standard error. */
 export const defaultLogger: Logger = (level, message, fields) => {
   if (!isWarning(level)) return;
   const { stack = stacksOf(fields?.error), ...rest } = fields ?? {};
@@ -63,15 +61,3 @@ const withStacks = (fields: Fields): Fields =>
   Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, value instanceof Error ? (value.stack ?? `${value}`) : value]),
   );
-
-/** Emits each distinct warning once, to the logger in `options` or else as a process warning. */
-export function warnerOf(options?: { readonly logger?: Logger | ObjectLogger }): Warn {
-  const logger = loggerOf(options?.logger);
-  const seen = new Set<string>();
-  return (message) => {
-    if (seen.has(message)) return;
-    seen.add(message);
-    if (logger === defaultLogger) emitHostWarning(message);
-    else logger('warn', message);
-  };
-}

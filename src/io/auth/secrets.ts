@@ -1,4 +1,5 @@
-import { ZabError } from '../../base/model/errors.ts';
+import { optionError } from '../../base/validation/values.ts';
+import type { Logger } from '../../seams/logger.ts';
 
 /** The option of a secret. In a list, the first is used and all are accepted. */
 export type SecretOption = string | readonly (string | undefined)[];
@@ -21,13 +22,14 @@ const SEQUENCE = /^(?:0?123456789|abcdefgh|qwertyuiop)/i;
  * unset between rotations. Throws BAD_OPTIONS, with a message that contains no secret.
  */
 export function secretsOf(option: string, value: SecretOption): string[] {
-  const bad = (rule: string): ZabError => new ZabError('BAD_OPTIONS', `option ${option}: ${rule}`);
-  const list: readonly unknown[] = Array.isArray(value) ? value : [value];
-  if (list.some((secret) => secret !== undefined && typeof secret !== 'string'))
-    throw bad('must be a string or a list of strings');
-  if (!list[0]) throw bad(Array.isArray(value) ? 'the first entry must not be missing or empty' : 'must not be empty');
+  const list = [value].flat();
+  if (!list[0])
+    throw optionError(
+      option,
+      Array.isArray(value) ? 'the first entry must not be missing or empty' : 'must not be empty',
+    );
   const secrets = [...new Set(list.filter(Boolean) as string[])];
-  if (secrets.length > MAX_SECRETS) throw bad(`must not have more than ${MAX_SECRETS} entries`);
+  if (secrets.length > MAX_SECRETS) throw optionError(option, `must not have more than ${MAX_SECRETS} entries`);
   return secrets;
 }
 
@@ -35,13 +37,13 @@ export function secretsOf(option: string, value: SecretOption): string[] {
 export function warnIfWeak(
   option: string,
   secrets: readonly string[],
-  warn: (message: string) => void,
+  logger: Logger,
   names: readonly string[] = [],
 ): void {
   secrets.forEach((secret, index) => {
     const weakness = weaknessOf(secret.trim(), names);
     const subject = secrets.length > 1 ? `entry ${index + 1} of option ${option}` : `option ${option}`;
-    if (weakness !== undefined) warn(`${subject} ${weakness}, so it can be guessed. ${HOW_TO_MAKE_SECRET}`);
+    if (weakness !== undefined) logger('warn', `${subject} ${weakness}, so it can be guessed. ${HOW_TO_MAKE_SECRET}`);
   });
 }
 

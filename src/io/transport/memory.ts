@@ -1,5 +1,6 @@
 import { ZabError } from '../../base/model/errors.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { checkNames } from '../../base/validation/rules.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type {
   OpenTransport,
@@ -69,6 +70,7 @@ export class MemoryNetwork {
 
   /** Partitions the servers `a` and `b` from each other. */
   cut(a: number, b: number, options: CutOptions = {}): void {
+    checkNames(options, ['oneWay', 'stall']);
     const block: BlockMode = options.stall || options.oneWay ? 'stall' : 'break';
     const { blocks, links, pairs } = this.#hub;
     blocks.set(directionKey(a, b), block);

@@ -1,4 +1,4 @@
-import { ZabError } from '../../base/model/errors.ts';
+import { optionError } from '../../base/validation/values.ts';
 import type { QuorumSaslOptions } from '../../seams/quorum-security.ts';
 import type { Random } from '../../seams/random.ts';
 import type { ByteSocket } from '../../seams/sockets.ts';
@@ -54,18 +54,15 @@ export function resolveQuorumAuth(options: QuorumSaslOptions, random: Random): Q
     learnerRequireSasl = true,
     serverRequireSasl = learnerRequireSasl,
   } = options;
-  const bad = (name: string, rule: string): ZabError =>
-    new ZabError('BAD_OPTIONS', `option quorumSasl.${name}: ${rule}`);
   for (const [name, value] of Object.entries({ username, password })) {
-    if (typeof value !== 'string' || value === '') throw bad(name, 'must be a non-empty string');
+    if (typeof value !== 'string' || value === '')
+      throw optionError(`quorumSasl.${name}`, 'must be a non-empty string');
   }
-  if (serverRequireSasl && !learnerRequireSasl) throw bad('serverRequireSasl', 'requires learnerRequireSasl');
-  const passwords = new Map(Object.entries(users));
-  if (![...passwords.values()].every((text) => typeof text === 'string'))
-    throw bad('users', 'must be an object of passwords by user name');
+  if (serverRequireSasl && !learnerRequireSasl)
+    throw optionError('quorumSasl.serverRequireSasl', 'requires learnerRequireSasl');
   return {
     login: learnerRequireSasl ? { username, password } : null,
-    users: passwords,
+    users: new Map(Object.entries(users)),
     isRequired: serverRequireSasl,
     random,
   };

@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { countTraffic } from '../../base/util/traffic.ts';
+import { defaultLogger } from '../../client/session/logging.ts';
 import type { ChainingFile, WriteChain } from '../../seams/chained-writes.ts';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
 import { deleteFile, openFile, renameFile } from './busy-files.ts';
@@ -56,7 +56,8 @@ function fileSystemOn(lanes: () => Lanes, access: FileAccess): FileSystem {
     syncDirectory(lanes().urgent, path, (error, refusal) => {
       if (refusal !== undefined && !hasWarned) {
         hasWarned = true;
-        emitHostWarning(
+        defaultLogger(
+          'warn',
           `${path}: the file system cannot sync directories (${refusal}), so a power loss might lose new files`,
         );
       }
@@ -209,7 +210,7 @@ class NodeFile implements ChainingFile {
   chainAfter(other: OpenFile, length: number): WriteChain | undefined {
     if (!(#fd in other)) return undefined;
     // A program that has not asked for threads might forbid them, and libuv's pool is only slightly slower.
-    this.#thread ??= new WriteThread(this.#calls === fs ? undefined : emitHostWarning);
+    this.#thread ??= new WriteThread(this.#calls === fs ? undefined : defaultLogger);
     const thread = this.#thread;
     thread.count();
     if (!thread.takes(length)) return undefined;

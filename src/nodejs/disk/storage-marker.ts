@@ -1,6 +1,6 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Warn } from '../../base/validation/rules.ts';
+import type { Logger } from '../../seams/logger.ts';
 import { PRIVATE_FILE } from './file-modes.ts';
 
 /*
@@ -30,9 +30,10 @@ export function removeStorageMarker(dataDir: string): void {
 }
 
 /** Warns if the directory has the marker. A value that is no path is left to the caller's validation. */
-export function warnOfStorageMarker(dataDir: unknown, advice: string, warn: Warn): void {
+export function warnOfStorageMarker(dataDir: unknown, advice: string, logger: Logger): void {
   if (typeof dataDir !== 'string' || !existsSync(markerIn(dataDir))) return;
-  warn(
+  logger(
+    'warn',
     `the files in ${dataDir} can be stale or empty, because its node has kept the data in a custom storage. ${advice}. If the data has moved back to the files, delete ${markerIn(dataDir)}`,
   );
 }

@@ -1,6 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { clearTimeout, monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
 import type { FileWrite } from '../../seams/chained-writes.ts';
+import type { Logger } from '../../seams/logger.ts';
 import { IS_NODE_JS } from '../runtime.ts';
 
 /** The thread costs about 8 MiB, so it starts only after this many writes in a second. */
@@ -52,7 +53,7 @@ interface SharedMemory {
  * other threads for each batch. Without it everything works, only more slowly.
  */
 export class WriteThread {
-  readonly #warn: ((text: string) => void) | undefined;
+  readonly #logger: Logger | undefined;
   #thread: { readonly worker: Worker; readonly memory: SharedMemory } | null = null;
   /** Only in Node.js are file descriptors known to be valid in every thread. */
   #state: 'unused' | 'starting' | 'ready' | 'ended' = IS_NODE_JS ? 'unused' : 'ended';
@@ -62,9 +63,9 @@ export class WriteThread {
   #countedSince = 0;
   #counted = 0;
 
-  /** `warn` is called if the thread cannot start. */
-  constructor(warn?: (text: string) => void) {
-    this.#warn = warn;
+  /** `logger` gets a warning if the thread cannot start. */
+  constructor(logger?: Logger) {
+    this.#logger = logger;
   }
 
   /** Whether the thread can take a chain that begins with `length` bytes, once the chain in flight has completed. */
@@ -150,7 +151,8 @@ export class WriteThread {
   }
 
   #exited(why: string): void {
-    if (this.#state === 'starting') this.#warn?.(`cannot start the thread for log writes, so they are slower: ${why}`);
+    if (this.#state === 'starting')
+      this.#logger?.('warn', `cannot start the thread for log writes, so they are slower: ${why}`);
     this.#state = 'ended';
     if (this.#done !== null) this.#failed({ index: 0, message: `the thread for log writes has exited: ${why}` });
   }

@@ -1,11 +1,14 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { ZabError } from '../../base/model/errors.ts';
-import { emitHostWarning } from '../../base/util/host-warning.ts';
+import { optionError } from '../../base/validation/values.ts';
+import { defaultLogger } from '../../client/session/logging.ts';
 import type { QuorumSecurity, QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import type { ServerAddress } from '../../seams/transport.ts';
 import { type NodeSocketsOptions, nodeSockets } from './sockets.ts';
+
+const NO_CA =
+  'quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against the public CAs of Node.js';
 
 type IdentityCheck = (servername: string | undefined) => NonNullable<TlsServerOptions['checkClientIdentity']>;
 
@@ -19,7 +22,7 @@ export function quorumSockets(
   options: NodeSocketsOptions,
 ): { readonly sockets: Sockets; setMembers(members: readonly ServerAddress[]): void } {
   for (const [name, value] of Object.entries({ sslQuorum, portUnification })) {
-    if (value && quorumTls === undefined) throw new ZabError('BAD_OPTIONS', `option ${name}: requires quorumTls`);
+    if (value && quorumTls === undefined) throw optionError(name, 'requires quorumTls');
   }
   let hosts: readonly string[] = [];
   const checkOf: IdentityCheck = (servername) => (address, certificate) => {
@@ -32,8 +35,8 @@ export function quorumSockets(
     sockets: nodeSockets(
       {
         ...options,
-        connectTls: sslQuorum && quorumTls ? withWarning(quorumTls) : undefined,
-        listenTls: quorumTls && withCheck(quorumTls, checkOf),
+        connectTls: sslQuorum ? quorumTls : undefined,
+        listenTls: quorumTls && withCheck(quorumTls, checkOf, sslQuorum),
         portUnification,
       },
       { reusesChunks: true },
@@ -45,28 +48,19 @@ export function quorumSockets(
 }
 
 /**
- * Warns once about options that trust servers from every public CA. `ca` is optional only with `clientAuth: 'none'`.
+ * Adds `checkClientIdentity` to options that lack it. Returns the same object while the source does. If this server
+ * `dials` with TLS, it warns when the first options trust every public CA, which only `clientAuth: 'none'` allows.
  */
-function withWarning(source: Renewable<QuorumTlsOptions>): () => QuorumTlsOptions {
-  let hasWarned = false;
-  return () => {
-    const options = typeof source === 'function' ? source() : source;
-    if (!hasWarned && !options.ca && options.clientAuth === 'none') {
-      hasWarned = true;
-      emitHostWarning(
-        'quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against the public CAs of Node.js',
-      );
-    }
-    return options;
-  };
-}
-
-/** Adds `checkClientIdentity` to options that lack it. Returns the same object while the source does. */
-function withCheck(source: Renewable<QuorumTlsOptions>, checkOf: IdentityCheck): () => TlsServerOptions {
+function withCheck(
+  source: Renewable<QuorumTlsOptions>,
+  checkOf: IdentityCheck,
+  dials: boolean,
+): () => TlsServerOptions {
   let given: QuorumTlsOptions | undefined;
   let checked: TlsServerOptions = {};
   return () => {
     const options = typeof source === 'function' ? source() : source;
+    if (dials && given === undefined && !options.ca && options.clientAuth === 'none') defaultLogger('warn', NO_CA);
     if (options !== given)
       checked = { ...options, checkClientIdentity: options.checkClientIdentity ?? checkOf(options.servername) };
     given = options;

@@ -1,7 +1,6 @@
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { brotliDecompressSync } from 'node:zlib';
 import { ZabError } from '../../base/model/errors.ts';
-import type { Warn } from '../../base/validation/rules.ts';
 import type { SearchTarget } from '../../server/node/joining/member-search.ts';
 import type { ResolvedThread } from '../../server/options/thread.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from '../../server/thread/link.ts';
@@ -16,17 +15,11 @@ export interface ThreadStart extends ResolvedThread {
   readonly search?: SearchTarget;
 }
 
-/** A warning about the thread's options, which include the exports of the module. */
-export interface OptionWarning {
-  readonly kind: 'optionWarning';
-  readonly text: string;
-}
-
 /**
  * Starts the thread of a replica. It prefers the installed file, which shares its classes with a
  * `thread.module` that imports the package.
  */
-export function startThread(name: string, start: ThreadStart, warn: Warn): ReplicaLink {
+export function startThread(name: string, start: ThreadStart): ReplicaLink {
   const file = installedFile('worker.js');
   const options: WorkerOptions = { workerData: start, name, eval: file === undefined };
   const { youngLimit } = hostMemory();
@@ -35,18 +28,16 @@ export function startThread(name: string, start: ThreadStart, warn: Warn): Repli
     options.resourceLimits = { maxYoungGenerationSizeMb: (1.5 * youngLimit) / (1 << 20) };
   // For `new` with a computed path, Turbopack compiles every file of the package, and fails on the declarations.
   const worker: Worker = Reflect.construct(Worker, [file ?? workerScript(unpack), options]);
-  return new WorkerLink(worker, warn);
+  return new WorkerLink(worker);
 }
 
 const unpack = (packed: string): string => brotliDecompressSync(Buffer.from(packed, 'base64')).toString();
 
 class WorkerLink implements ReplicaLink {
   readonly #worker: Worker;
-  readonly #warn: Warn;
 
-  constructor(worker: Worker, warn: Warn) {
+  constructor(worker: Worker) {
     this.#worker = worker;
-    this.#warn = warn;
   }
 
   post(message: ToReplica): void {
@@ -55,11 +46,9 @@ class WorkerLink implements ReplicaLink {
 
   listen(received: (message: ToApplication) => void, died: (error: Error) => void): void {
     const worker = this.#worker;
-    worker.on('message', (message: ToApplication | OptionWarning) => {
+    worker.on('message', (message: ToApplication) => {
       // The runtime and preloaded modules post messages too, as under `node --watch`.
-      if (typeof message?.kind !== 'string') return;
-      if (message.kind === 'optionWarning') this.#warn(message.text);
-      else received(message);
+      if (typeof message?.kind === 'string') received(message);
     });
     worker.on('messageerror', (error) => died(threadExitError(error.message, error)));
     worker.on('error', (error) => died(threadExitError(error.message, error)));

@@ -1,5 +1,4 @@
 import { copyOfZxid } from '../../base/model/zxid.ts';
-import type { Warn } from '../../base/validation/rules.ts';
 import { abortError } from '../../client/session/calls.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import type { FoundEnsemble, SearchDependencies, SearchTarget } from '../../server/node/joining/member-search.ts';
@@ -14,11 +13,10 @@ export function searchInThread(
   start: ThreadStart,
   search: SearchTarget,
   { logger, signal }: Pick<SearchDependencies, 'logger' | 'signal'>,
-  warn: Warn,
 ): Promise<FoundEnsemble> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
-    const link = startThread('member search', { ...start, search }, warn);
+    const link = startThread('member search', { ...start, search });
     const finish = (settle: () => void): void => {
       unlistenToAbort(signal, abort);
       link.close(settle);

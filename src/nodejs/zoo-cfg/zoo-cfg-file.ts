@@ -73,7 +73,8 @@ export async function readZooCfg(path: string, given?: Uint8Array): Promise<ZooC
     const https = options.admin && {
       admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) },
     };
-    const saslOptions = sasl.jaasFile === undefined ? {} : await saslOptionsFrom(sasl.jaasFile, sasl, auth, options);
+    const saslOptions =
+      sasl.jaasFile === undefined ? {} : await saslOptionsFrom(sasl.jaasFile, sasl, auth, options, warnings);
     if (sasl.jaasFile !== undefined && saslOptions.saslUsers === undefined && !sasl.quorum.enableSasl) {
       warnings.push(
         `java.security.auth.login.config: section ${auth.section} is missing, so clients cannot authenticate with SASL`,
@@ -87,7 +88,7 @@ export async function readZooCfg(path: string, given?: Uint8Array): Promise<ZooC
         clientTls,
         ...https,
         ...saslOptions,
-        ...clientSecretFrom(auth, warnings),
+        ...clientSecretFrom(auth, options, warnings),
         authProviders,
       },
       warnings,
@@ -99,15 +100,21 @@ export async function readZooCfg(path: string, given?: Uint8Array): Promise<ZooC
   }
 }
 
-function clientSecretFrom({ secretFile }: ClientAuthSettings, warnings: string[]): Pick<ZooCfgOptions, 'clientSecret'> {
+function clientSecretFrom(
+  { secretFile }: ClientAuthSettings,
+  { clientPort, admin }: ZooCfgOptions,
+  warnings: string[],
+): Pick<ZooCfgOptions, 'clientSecret' | 'clientPort'> {
   if (secretFile === undefined) return {};
   const clientSecret = secretsInFile(
     secretFile,
     (problem) => new ZabError('BAD_OPTIONS', `clientSecretFile: ${problem}`),
     (problem) => warnings.push(`clientSecretFile: ${problem}`),
   );
-  warnIfWeak('clientSecretFile', clientSecret, (text) => warnings.push(text));
-  return { clientSecret };
+  warnIfWeak('clientSecretFile', clientSecret, (_, text) => warnings.push(text));
+  if ((clientPort ?? admin) === undefined) warnings.push('clientSecretFile: no client can use it without clientPort');
+  // A node refuses the secret unless its options name a port, even an undefined one.
+  return { clientSecret, clientPort };
 }
 
 /** Reads the SASL users from the JAAS file. */
@@ -116,6 +123,7 @@ function saslOptionsFrom(
   { quorum }: SaslSettings,
   auth: ClientAuthSettings,
   options: ZooCfgOptions,
+  warnings: string[],
 ): Promise<SaslOptions> {
   return fromJaasFile(path, (jaas) => {
     const saslUsers = clientUsersFrom(jaas, auth);
@@ -124,8 +132,17 @@ function saslOptionsFrom(
         `section ${auth.section} is missing: it defines the users, and SASL authentication is mandatory`,
       );
     }
-    const usesQuorum = !options.standalone && quorum.enableSasl;
-    return { saslUsers, quorumSasl: usesQuorum ? quorumSaslFrom(jaas, quorum) : undefined };
+    const quorumSasl = !options.standalone && quorum.enableSasl ? quorumSaslFrom(jaas, quorum) : undefined;
+    // A node refuses an empty password, with which ZooKeeper starts.
+    const usable = (users: Readonly<Record<string, string>> = {}): Record<string, string> => {
+      for (const user of Object.keys(users).filter((user) => users[user] === ''))
+        warnings.push(`the SASL user ${JSON.stringify(user)} cannot authenticate, because its password is empty`);
+      return Object.fromEntries(Object.entries(users).filter(([, password]) => password !== ''));
+    };
+    return {
+      saslUsers: saslUsers && usable(saslUsers),
+      quorumSasl: quorumSasl && { ...quorumSasl, users: usable(quorumSasl.users) },
+    };
   });
 }
 

@@ -1,4 +1,3 @@
-import type { Warn } from '../../base/validation/rules.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { FileSystem } from '../../seams/file-system.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -26,8 +25,6 @@ export interface InstanceHost {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Reports a mistake in the options or in their use. */
-  readonly warn: Warn;
   /** See `Place.machine`. */
   readonly machine: string;
   /** How the other instances name this one when it is missing. */

@@ -65,7 +65,7 @@ function serviceOf(start: Start, ended: () => Promise<void>): Service {
   return {
     open: () => {},
     changed: () => host.clock.defer(() => presence.update()),
-    reconfiguring: () => host.warn(MANUAL_CHANGE),
+    reconfiguring: () => host.logger('warn', MANUAL_CHANGE),
     explainOutage: () => `Cause: ${outageReason(start, presence.member!)}`,
     shutdownBegun: () => presence.member?.membership.leave(),
     beforeStop: (signal, due) => presence.member?.membership.handOver(signal, due),

@@ -91,7 +91,7 @@ export class Presence {
       ensembleId: () => this.#ensembleId,
       state: () => this.state,
       changed: () => this.update(),
-      warn: host.warn,
+      warn: (text) => host.logger('warn', text),
     });
     void this.#poll();
   }
@@ -264,6 +264,6 @@ export class Presence {
     const own = await this.#claim.resolver.resolve(host);
     if (typeof own === 'string' || !own.every(isLoopback)) return;
     const problem = `option host: ${host} is the loopback address ${own[0]} here, which ${remote.host} cannot reach`;
-    this.#parts.host.warn(`${problem}. Omit the option, or set it to an address of this machine's network`);
+    this.#parts.host.logger('warn', `${problem}. Omit the option, or set it to an address of this machine's network`);
   }
 }

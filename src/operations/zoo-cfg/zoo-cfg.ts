@@ -195,6 +195,10 @@ function finish(draft: ConfigDraft, members: MemberLines, myid: string | undefin
   applyServers(draft, members, myid, found);
   if (options.standalone) dropQuorumTls(options, found);
   applyClientPorts(draft, members, found);
+  if (options.leaderTimeout && options.election === 'basic' && !options.reconfigEnabled) {
+    options.leaderTimeout = 0;
+    warn('leaderTimeout has no effect with electionAlg=0');
+  }
   if (options.extendedTypes && (options.id ?? 0) > MAX_ID_WITH_TTLS) {
     found.warnings.push(
       `extendedTypesEnabled: with this setting, ZooKeeper does not start a server with an id above ${MAX_ID_WITH_TTLS}`,

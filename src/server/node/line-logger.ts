@@ -1,5 +1,6 @@
 import { printable } from '../../base/util/printable.ts';
-import { checkOptions } from '../../client/session/call-options.ts';
+import { checkNames } from '../../base/validation/rules.ts';
+import { badOption } from '../../base/validation/values.ts';
 import { isWarning } from '../../client/session/logging.ts';
 import type { Logger, LogLevel } from '../../seams/logger.ts';
 
@@ -27,8 +28,10 @@ export interface LineLoggerOptions {
 
 /** Creates a {@link Logger} that writes lines with time, level, message and fields. Control characters are escaped. */
 export function lineLogger(options: LineLoggerOptions = {}): Logger {
+  checkNames(options, ['level', 'format', 'write']);
   const { level: lowest = 'info', format = 'text', write = toConsole } = options;
-  checkOptions({ call: 'lineLogger', takes: ['level', 'format', 'write'] }, options);
+  if (!LEVELS.includes(lowest)) throw badOption('level', `must be one of ${LEVELS.join(', ')}`, lowest);
+  if (format !== 'text' && format !== 'json') throw badOption('format', 'must be text or json', format);
   const minLevelIndex = LEVELS.indexOf(lowest);
   const lineOf = format === 'json' ? jsonLine : textLine;
   return (level, message, fields = {}) => {

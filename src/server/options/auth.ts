@@ -1,10 +1,8 @@
 import type { PortableNodeOptions } from '../../api/node-options.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import type { Id } from '../../base/model/records.ts';
-import { badOption, flag } from '../../base/validation/values.ts';
+import { badOption, flag, optionError } from '../../base/validation/values.ts';
 import type { AuthenticationOptions } from '../../client/session/authentication.ts';
 import { CustomScheme } from '../../client/session/custom-scheme.ts';
-import type { SaslUsers } from '../../io/auth/sasl-server.ts';
 import { secretsOf } from '../../io/auth/secrets.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { AclRules } from '../../tree/acl-schemes.ts';
@@ -33,7 +31,7 @@ export function resolveAuth(options: PortableNodeOptions, logger: Logger): Resol
     superDigest,
     digestHash,
     superUsers: superDigest === null ? superUsers : [...superUsers, { scheme: 'digest', id: superDigest }],
-    saslUsers: resolveUsers(options.saslUsers ?? {}),
+    saslUsers: new Map(Object.entries(options.saslUsers ?? {})),
     schemes,
     enforceAuthSchemes,
     clientSecrets,
@@ -57,40 +55,22 @@ function resolveDigest(digest: unknown, hashLength: number): string | null {
   if (digest === undefined) return null;
   if (typeof digest === 'string' && hashLengthOf(digest) === hashLength) return digest;
   const hash = hashLength === SHA1_LENGTH ? 'sha1' : 'digestAlg';
-  throw new ZabError(
-    'BAD_OPTIONS',
-    `option superDigest: must be user:base64(${hash}(user:password)), as returned by digestId`,
-  );
+  throw optionError('superDigest', `must be user:base64(${hash}(user:password)), as returned by digestId`);
 }
 
-function resolveUsers(users: unknown): SaslUsers {
-  if (typeof users === 'object' && users !== null) {
-    const entries = Object.entries(users);
-    if (entries.every(([name, password]) => name !== '' && typeof password === 'string')) return new Map(entries);
-  }
-  throw new ZabError('BAD_OPTIONS', 'option saslUsers: must be an object that maps user names to passwords');
+function resolveSuperUsers(users: readonly Id[]): readonly Id[] {
+  const wrong = users.find(({ scheme, id }) => typeof id !== 'string' || (scheme !== 'sasl' && scheme !== 'x509'));
+  if (wrong === undefined) return users;
+  const rule = "must be a list of { scheme, id } with the scheme 'sasl' or 'x509'";
+  throw badOption('superUsers', rule, wrong.id === undefined ? wrong : wrong.scheme);
 }
 
-function resolveSuperUsers(users: unknown): readonly Id[] {
-  const isUser = (user: Partial<Id> | null): boolean =>
-    typeof user?.id === 'string' && (user.scheme === 'sasl' || user.scheme === 'x509');
-  if (Array.isArray(users) && users.every(isUser)) return users.map(({ scheme, id }: Id) => ({ scheme, id }));
-  const wrong = Array.isArray(users) ? users.find((user) => !isUser(user)) : users;
-  throw badOption(
-    'superUsers',
-    "must be a list of { scheme, id } with the scheme 'sasl' or 'x509'",
-    wrong?.id === undefined ? wrong : wrong.scheme,
-  );
-}
-
-function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<string, CustomScheme> {
-  if (typeof providers !== 'object' || providers === null)
-    throw badOption('authProviders', 'must be an object that maps schemes to providers', providers);
+function resolveProviders(providers: object, logger: Logger): ReadonlyMap<string, CustomScheme> {
   return new Map(
     Object.entries(providers).map(([scheme, provider]) => {
       if (scheme === '' || RESERVED_SCHEMES.includes(scheme))
         throw badOption('authProviders', `must not redefine a built-in ZooKeeper scheme`, scheme);
-      const bad = (rule: string): ZabError => new ZabError('BAD_OPTIONS', `option authProviders.${scheme}: ${rule}`);
+      const bad = (rule: string): Error => optionError(`authProviders.${scheme}`, rule);
       if (typeof provider?.authenticate !== 'function') throw bad('must have an authenticate method');
       const wrong = ['isValid', 'matches'].find(
         (name) => provider[name] !== undefined && typeof provider[name] !== 'function',
@@ -101,9 +81,10 @@ function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<strin
   );
 }
 
-function resolveEnforced(schemes: unknown, own: ReadonlyMap<string, CustomScheme>): readonly string[] {
+function resolveEnforced(schemes: readonly string[], own: ReadonlyMap<string, CustomScheme>): readonly string[] {
   const known = ['sasl', 'x509', 'digest', ...own.keys()];
-  if (Array.isArray(schemes) && schemes.every((scheme) => known.includes(scheme))) return [...schemes];
-  const wrong = Array.isArray(schemes) ? schemes.find((scheme) => !known.includes(scheme)) : schemes;
-  throw badOption('enforceAuthSchemes', `must be a list of schemes (${known.join(', ')})`, wrong);
+  for (const scheme of schemes)
+    if (!known.includes(scheme))
+      throw badOption('enforceAuthSchemes', `must be a list of schemes (${known.join(', ')})`, scheme);
+  return schemes;
 }

@@ -1,11 +1,10 @@
 import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
 import type { FleetOptions } from '../../api/fleet-options.ts';
 import type { ServerSpec } from '../../api/members.ts';
-import type { PortableNodeOptions } from '../../api/node-options.ts';
-import { ZabError } from '../../base/model/errors.ts';
-import { type Warn, warnIneffective } from '../../base/validation/rules.ts';
-import { badOption } from '../../base/validation/values.ts';
-import { HOW_TO_MAKE_SECRET, secretsOf } from '../../io/auth/secrets.ts';
+import { refuseIneffective } from '../../base/validation/rules.ts';
+import { badOption, optionError } from '../../base/validation/values.ts';
+import { loggerOf } from '../../client/session/logging.ts';
+import { HOW_TO_MAKE_SECRET, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
 import { PORTS_PER_INSTANCE } from '../membership/instance-address.ts';
 import type { ResolvedFleet } from './fleet.ts';
 import { openClientPorts } from './open-ports.ts';
@@ -16,65 +15,69 @@ import type { AnyOptions } from './ways-to-start.ts';
 
 export const QUORUM_TLS = ['quorumTls', 'sslQuorum', 'portUnification'] as const;
 
-/** Warns of options that have no effect, or leave a port open. `given` still has the keys whose value is undefined. */
-export function warnOfCombinations(options: AnyOptions, given: AnyOptions, warn: Warn): void {
-  const { transport, standalone, join, reconfigEnabled } = options;
+/** Refuses the options of a built-in seam that the node does not use. */
+export function checkSeamOptions(options: AnyOptions): void {
   const security = [...QUORUM_TLS, 'quorumSasl'] as const;
-  if (transport)
-    warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
-  else if (standalone === true)
-    warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
-  if (options.dataDir === undefined) warnIfFileModeIsUnused(options, warn);
-  if (options.leaderTimeout && options.election === 'basic' && !reconfigEnabled && join === undefined)
-    warn("option leaderTimeout has no effect with election: 'basic'");
-  if (join !== undefined && reconfigEnabled === false)
-    warn('option reconfigEnabled has no effect with join, which always enables it');
+  if (options.transport)
+    refuseIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport');
+  else if (options.standalone === true)
+    refuseIneffective(options, security, 'on a standalone server, which has no port for other servers');
+  if (options.dataDir === undefined) checkFileMode(options);
+}
+
+/** Checks the options of a node that neither joins nor discovers, so it keeps no id in `dataDir`. */
+export function checkStaticNode(options: AnyOptions): void {
+  checkFileMode(options);
+  if (options.leaderTimeout && options.election === 'basic' && !options.reconfigEnabled)
+    refuseIneffective(options, ['leaderTimeout'], "with election: 'basic'");
+}
+
+function checkFileMode(options: AnyOptions): void {
+  if (options.storage) refuseIneffective(options, ['fileMode'], 'with the option storage: pass it to fileStorage');
+}
+
+/**
+ * Refuses a `clientSecret` that no port asks for, and warns of one that is weak or undefined. `given` still has the
+ * keys whose value is undefined. A port among those counts, because instances that share their options might not all
+ * open it.
+ */
+export function checkClientSecret(options: AnyOptions, given: AnyOptions): void {
   // The module of a thread can export the port.
   const hasModule = typeof options.thread === 'object' && options.thread.module !== undefined;
-  if (options.admin === undefined && !hasModule) warnIfSecretHasNoPort(options, warn);
+  if (!('clientPort' in given || 'admin' in given || hasModule))
+    refuseIneffective(options, ['clientSecret'], 'without clientPort or admin, the ports that ask for it');
+  const logger = loggerOf(options.logger);
+  if (options.clientSecret !== undefined)
+    warnIfWeak('clientSecret', secretsOf('clientSecret', options.clientSecret), logger);
   // A fleet warns of open ports in any case.
   const open = 'clientSecret' in given && options.discover === undefined ? openClientPorts(options) : [];
   if (open.length > 0)
-    warn(
+    logger(
+      'warn',
       `option clientSecret is undefined, so anyone who reaches ${open.join(' or ')} can use the tree. Set its variable`,
     );
-}
-
-/** For a node that writes no files of its own. One that joins or discovers keeps its id in `dataDir`. */
-export function warnIfFileModeIsUnused(options: AnyOptions, warn: Warn): void {
-  if (options.storage) warnIneffective(options, ['fileMode'], 'with the option storage: pass it to fileStorage', warn);
-}
-
-/** A client proves its secret on `clientPort`. The secure port has only certificates. */
-export function warnIfSecretHasNoPort(
-  { clientSecret, clientPort }: Pick<PortableNodeOptions, 'clientSecret' | 'clientPort'>,
-  warn: Warn,
-): void {
-  if (clientSecret !== undefined && clientPort === undefined)
-    warn('option clientSecret cannot be used by any client without clientPort');
 }
 
 /** Rejects options under which a port would be less secure than they suggest. */
 export function checkClientTls(options: Partial<EnsembleNodeOptions>): void {
   const { clientTls, clientPort, secureClientPort, clientPortUnification, sockets } = options;
-  const bad = (option: string, rule: string): ZabError => new ZabError('BAD_OPTIONS', `option ${option}: ${rule}`);
-  if (clientPortUnification && clientPort === undefined) throw bad('clientPortUnification', 'requires clientPort');
+  if (clientPortUnification && clientPort === undefined)
+    throw optionError('clientPortUnification', 'requires clientPort');
   if (clientTls === undefined) {
-    if (secureClientPort !== undefined) throw bad('secureClientPort', 'requires clientTls');
-    if (clientPortUnification) throw bad('clientPortUnification', 'requires clientTls');
+    if (secureClientPort !== undefined) throw optionError('secureClientPort', 'requires clientTls');
+    if (clientPortUnification) throw optionError('clientPortUnification', 'requires clientTls');
   } else if (secureClientPort === undefined && !clientPortUnification) {
-    throw bad('clientTls', 'requires secureClientPort or clientPortUnification');
+    throw optionError('clientTls', 'requires secureClientPort or clientPortUnification');
   }
   if (clientPortUnification && sockets !== undefined)
-    throw bad('clientPortUnification', 'has no effect with the option sockets');
+    throw optionError('clientPortUnification', 'has no effect with the option sockets');
 }
 
 /** Rejects options from which no storage follows. */
 export function checkDirectories({ storage, dataDir, dataLogDir = dataDir }: AnyOptions): void {
   if (storage !== undefined) return;
   for (const [name, directory] of Object.entries({ dataDir, dataLogDir })) {
-    if (!directory)
-      throw new ZabError('BAD_OPTIONS', `option ${name}: must be the path of a directory, unless storage is given`);
+    if (!directory) throw optionError(name, 'must be the path of a directory, unless storage is given');
   }
 }
 
@@ -122,12 +125,15 @@ export function checkDistinctPorts(options: AnyOptions, own: ServerSpec | undefi
 /** Whether a port that listens on the host `a` also has the host `b`. */
 const covers = (a: string, b: string): boolean => a === b || a === '::' || (a === '0.0.0.0' && !b.includes(':'));
 
-export function checkClientAccess(options: FleetOptions, { secrets }: ResolvedFleet, warn: Warn): void {
+export function checkClientAccess(options: FleetOptions, { secrets }: ResolvedFleet): void {
   const clientSecrets = options.clientSecret === undefined ? [] : secretsOf('clientSecret', options.clientSecret);
   if (clientSecrets.some((client) => secrets.some((member) => member.trim() === client.trim())))
-    throw new ZabError('BAD_OPTIONS', 'option clientSecret: must differ from secret, or every client could join');
+    throw optionError('clientSecret', 'must differ from secret, or every client could join');
   const open = openClientPorts(options);
   if (open.length === 0) return;
   const risk = `anyone who reaches ${open.join(' or ')} can use the tree without authentication`;
-  warn(`${risk}, which the option secret does not prevent: set clientSecret. ${HOW_TO_MAKE_SECRET}`);
+  loggerOf(options.logger)(
+    'warn',
+    `${risk}, which the option secret does not prevent: set clientSecret. ${HOW_TO_MAKE_SECRET}`,
+  );
 }

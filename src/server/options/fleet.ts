@@ -1,10 +1,9 @@
-import { ZabError } from '../../base/model/errors.ts';
 import { asError } from '../../base/util/assert.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
-import type { Warn } from '../../base/validation/rules.ts';
-import { badOption, integerOption } from '../../base/validation/values.ts';
+import { badOption, integerOption, optionError } from '../../base/validation/values.ts';
 import { canBeHost } from '../../client/remote/host-syntax.ts';
 import { HOW_TO_MAKE_SECRET, type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
+import type { Logger } from '../../seams/logger.ts';
 import {
   type Address,
   type DiscoverySource,
@@ -58,7 +57,7 @@ export interface ResolvedFleet {
 }
 
 /** Validates the options of a fleet. Throws BAD_OPTIONS. */
-export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet {
+export function resolveFleet(settings: FleetSettings, logger: Logger): ResolvedFleet {
   const { discover, name = DEFAULTS.fleet.name, secret, host, listenHost } = settings;
   if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
   const secrets = secretsOf('secret', secret ?? name);
@@ -72,9 +71,10 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
   const { voters, replaceAfter } = valuesOf(FLEET_SETTINGS, settings);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
   const isLocal = slots.every((slot) => isLoopback(slot.host ?? '')) && isLoopback(listenHost ?? 'localhost');
-  if (secret !== undefined) warnIfWeak('secret', secrets, warn, [name]);
+  if (secret !== undefined) warnIfWeak('secret', secrets, logger, [name]);
   else if (!isLocal)
-    warn(
+    logger(
+      'warn',
       `option secret is not set, so any process that reaches this instance can join its ensemble. ${HOW_TO_MAKE_SECRET}`,
     );
   return {
@@ -104,7 +104,7 @@ function listed(list: string | readonly string[], port: number): readonly Addres
     }
     return addresses;
   } catch (error) {
-    throw new ZabError('BAD_OPTIONS', `option discover: ${asError(error).message}`);
+    throw optionError('discover', asError(error).message);
   }
 }
 

@@ -1,5 +1,4 @@
-import { ZabError } from '../../base/model/errors.ts';
-import { badOption, integerOption } from '../../base/validation/values.ts';
+import { badOption, integerOption, optionError } from '../../base/validation/values.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
 import { DEFAULTS } from './settings.ts';
 
@@ -28,6 +27,5 @@ function checkAddress(option: string, { port, host, idleTimeout, tls, portUnific
   integerOption(`${option}.idleTimeout`, idleTimeout, 1);
   if (typeof host !== 'string' || host === '')
     throw badOption(`${option}.host`, 'must be a host name or an IP address', host);
-  if (portUnification && tls === undefined)
-    throw new ZabError('BAD_OPTIONS', `option ${option}.portUnification: requires ${option}.tls`);
+  if (portUnification && tls === undefined) throw optionError(`${option}.portUnification`, `requires ${option}.tls`);
 }

@@ -3,24 +3,24 @@ import type { FleetOptions, SingleServerOptions } from '../../api/fleet-options.
 import type { JoinOptions } from '../../api/join-options.ts';
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import type { HostMemory } from '../../base/util/memory-account.ts';
-import { checkedCopy, type Warn } from '../../base/validation/rules.ts';
-import { badOption } from '../../base/validation/values.ts';
+import { checkedCopy } from '../../base/validation/rules.ts';
+import { badOption, optionError } from '../../base/validation/values.ts';
 import { type ClientAddress, parseConnectString } from '../../client/remote/address.ts';
+import { loggerOf } from '../../client/session/logging.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Hash } from '../../tree/digest-id.ts';
 import { MIN_RANDOM_ID, resolveServer } from '../membership/resolve-servers.ts';
 import { type ResolvedBackups, resolveBackups } from './backups.ts';
 import {
   checkClientAccess,
+  checkClientSecret,
   checkClientTls,
   checkDirectories,
   checkDistinctPorts,
   checkOtherPorts,
-  warnIfFileModeIsUnused,
-  warnIfSecretHasNoPort,
-  warnOfCombinations,
+  checkSeamOptions,
+  checkStaticNode,
 } from './combinations.ts';
 import { type ResolvedFleet, resolveFleet } from './fleet.ts';
 import { FORMS, type Form, withFleetDefaults, withThreadDefaults } from './forms.ts';
@@ -28,15 +28,15 @@ import { type ResolvedAdmin, type ResolvedPrometheus, resolveAdmin, resolveProme
 import { type ResolvedOptions, resolveOptions } from './resolve.ts';
 import { ENSEMBLE_NODE_RULES, NODE_RULES } from './tables.ts';
 import { type ResolvedThread, resolveThread, type UrlOf, withoutModuleParts } from './thread.ts';
-import { type AnyOptions, ownOptions } from './ways-to-start.ts';
+import { type AnyOptions, checkWayToStart, type WayToStart } from './ways-to-start.ts';
 
 /*
  * Where the options of a node are checked and get their defaults. Each way to start has one function here, which turns
  * what the user has passed into a *plan*, from which `assembly/assemble.ts` wires the node. The steps are:
  *
- * 1. `ways-to-start.ts` refuses the options of another way to start.
- * 2. `tables.ts` checks names and types, and `combinations.ts` checks the options against each other.
- *    `seams.ts` puts the application's own seams behind a guard.
+ * 1. `tables.ts` checks names and types, and `seams.ts` puts the application's own seams behind a guard.
+ * 2. `ways-to-start.ts` refuses the options of another way to start, and `combinations.ts` checks the options against
+ *    each other.
  * 3. `forms.ts` adds the defaults of a fleet, a single server or a thread, and the platform adds the missing seams.
  * 4. `resolve.ts` checks the ranges and fills in all other defaults, which `settings.ts` lists. `auth.ts`, `fleet.ts`,
  *    `backups.ts`, `http.ts` and `thread.ts` do the same for their groups of options.
@@ -113,26 +113,26 @@ const SOLE_MEMBER: FoundOptions = {
 };
 
 /** For `createNode`, whose caller supplies the seams. */
-export function planPortableNode(given: PortableNodeOptions, warn: Warn): ResolvedOptions {
-  const checked = checkedCopy(given, NODE_RULES, warn);
-  warnIfSecretHasNoPort(checked, warn);
+export function planPortableNode(given: PortableNodeOptions): ResolvedOptions {
+  const checked = checkedCopy(given, NODE_RULES);
+  checkClientSecret(checked, given);
   return resolveOptions(checked);
 }
 
-export function planMember(given: EnsembleNodeOptions, platform: Platform, warn: Warn): NodePlan {
-  const checked = check(ownOptions(given, 'member', warn), platform, warn);
-  warnIfFileModeIsUnused(checked, warn);
+export function planMember(given: EnsembleNodeOptions, platform: Platform): NodePlan {
+  const checked = check(given, 'member', platform);
+  checkStaticNode(checked);
   return planNode(checked, 'member', platform);
 }
 
-export function planSingleServer(given: SingleServerOptions, platform: Platform, warn: Warn): NodePlan {
-  const checked = check(ownOptions(given, 'single', warn), platform, warn);
-  warnIfFileModeIsUnused(checked, warn);
+export function planSingleServer(given: SingleServerOptions, platform: Platform): NodePlan {
+  const checked = check({ ...given, standalone: true }, 'single', platform);
+  checkStaticNode(checked);
   return planNode({ ...FORMS.single.defaults, ...checked, ...SOLE_MEMBER }, 'single', platform);
 }
 
-export function planJoin(given: JoinOptions, platform: Platform, warn: Warn): JoinPlan {
-  const checked = check(ownOptions(given, 'join', warn), platform, warn);
+export function planJoin(given: JoinOptions, platform: Platform): JoinPlan {
+  const checked = check(given, 'join', platform);
   const { join, self, signal, id, ...own } = checked;
   const { servers, chroot } = parseConnectString(join, 'join');
   if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
@@ -148,30 +148,33 @@ export function planJoin(given: JoinOptions, platform: Platform, warn: Warn): Jo
   return { options: { ...checked, ...provisional.seams }, servers, provisional, final };
 }
 
-export function planInstance(given: FleetOptions, platform: Platform, warn: Warn): InstancePlan {
-  const checked = check(ownOptions(given, 'fleet', warn), platform, warn);
+export function planInstance(given: FleetOptions, platform: Platform): InstancePlan {
+  const checked = check(given, 'fleet', platform);
   const { discover, name, voters, secret, host, port, replaceAfter, zone, backups, signal, ...own } = checked;
-  if (!own.dataDir)
-    throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this instance');
-  const fleet = resolveFleet(checked, warn);
+  if (!own.dataDir) throw optionError('dataDir', 'required with discover, to store the id of this instance');
+  const logger = loggerOf(checked.logger);
+  const fleet = resolveFleet(checked, logger);
   const options = withFleetDefaults(own, hasThread(own));
   const final = (found: FoundOptions): NodePlan => planNode({ ...options, ...found }, 'fleet', platform);
   const provisional = final(SOLE_MEMBER);
   checkOtherPorts(checked, fleet);
-  checkClientAccess(checked, fleet, warn);
-  return { checked, fleet, backups: backups && resolveBackups(backups, checked, warn), provisional, final };
+  checkClientAccess(checked, fleet);
+  return { checked, fleet, backups: backups && resolveBackups(backups, checked, logger), provisional, final };
 }
 
 /** For a replica thread. `given` has the exports of `thread.module`, which the application's thread could not check. */
-export function planReplicaThread(given: EnsembleNodeOptions, form: Form, platform: Platform, warn: Warn): NodePlan {
-  return planNode(withThreadDefaults(check(given, platform, warn)), form, platform);
+export function planReplicaThread(given: EnsembleNodeOptions, form: Form, platform: Platform): NodePlan {
+  const options = checkedCopy<AnyOptions>(given, ENSEMBLE_NODE_RULES) as EnsembleNodeOptions;
+  checkSeamOptions(options);
+  return planNode(withThreadDefaults(platform.withAbsolutePaths(options)), form, platform);
 }
 
-/** Step 2. Returns a copy without the options that are unknown or undefined. */
-function check<T extends AnyOptions>(given: T, platform: Platform, warn: Warn): T {
-  const required = given?.join === undefined ? [] : (['self'] as const);
-  const options = checkedCopy<AnyOptions>(given, ENSEMBLE_NODE_RULES, warn, required);
-  warnOfCombinations(options, given, warn);
+/** Steps 1 and 2. Returns a copy without the options that are undefined. */
+function check<T extends AnyOptions>(given: T, way: WayToStart, platform: Platform): T {
+  const options = checkedCopy<AnyOptions>(given, ENSEMBLE_NODE_RULES, way === 'join' ? ['self'] : []);
+  checkWayToStart(given, way);
+  checkSeamOptions(options);
+  checkClientSecret(options, given);
   return platform.withAbsolutePaths(options as T);
 }
 

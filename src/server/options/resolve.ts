@@ -8,7 +8,7 @@ import { type HostMemory, MemoryAccount } from '../../base/util/memory-account.t
 import { withMethods } from '../../base/validation/rules.ts';
 import { badOption, integerOption } from '../../base/validation/values.ts';
 import { Audit } from '../../client/session/audit.ts';
-import { isLogger, LOGGER_FORMS, loggerOf } from '../../client/session/logging.ts';
+import { loggerOf } from '../../client/session/logging.ts';
 import { isProcedureName } from '../../client/session/procedures.ts';
 import { MAX_SERVER_ID, type SessionIdShare } from '../../client/session/session-id.ts';
 import { CLIENT_SCOPE } from '../../io/auth/client-secret.ts';
@@ -97,7 +97,7 @@ const NO_METER: ProcessMeter = { start: () => {}, stop: () => {}, gauges: () => 
 
 /** Checks that `value` has the methods of a seam. Their types are checked by the compiler. */
 function seam<T extends object>(kind: keyof typeof SEAM_METHODS, value: T | undefined, option: string = kind): T {
-  return withMethods(...SEAM_METHODS[kind])(value, option, () => {}) as T;
+  return withMethods(...SEAM_METHODS[kind])(value, option) as T;
 }
 
 /**
@@ -114,8 +114,6 @@ export function resolveOptions(
   const self = servers.find((server) => server.id === id);
   if (self === undefined)
     throw badOption('id', `must be the id of one of the servers (${servers.map((s) => s.id).join(', ')})`, id);
-  if (options.logger !== undefined && !isLogger(options.logger))
-    throw badOption('logger', `must be ${LOGGER_FORMS}`, options.logger);
   const logger = loggerOf(options.logger);
   const configVersion = resolveVersion(options.configVersion ?? ZXID_NONE);
   const auth = resolveAuth(options, logger);
@@ -157,10 +155,7 @@ export function resolveOptions(
   };
 }
 
-function resolveProcedures(procedures: unknown): ReadonlyMap<string, Procedure> {
-  if (typeof procedures !== 'object' || procedures === null || Array.isArray(procedures)) {
-    throw badOption('procedures', 'must be an object of functions', procedures);
-  }
+function resolveProcedures(procedures: object): ReadonlyMap<string, Procedure> {
   const resolved = new Map<string, Procedure>(Object.entries(procedures));
   for (const [name, procedure] of resolved) {
     if (!isProcedureName(name))

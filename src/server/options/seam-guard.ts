@@ -2,8 +2,10 @@ import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import { isSystemCode } from '../../base/model/system-codes.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
-import { isThenable, typeName, type Warn } from '../../base/validation/rules.ts';
+import { isThenable, typeName } from '../../base/validation/rules.ts';
+import { defaultLogger } from '../../client/session/logging.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
 import { WITH_SECRETS } from '../../seams/secret-sockets.ts';
 import { systemClock } from '../../seams/system-clock.ts';
 
@@ -25,8 +27,8 @@ export interface CallContract {
   /** The contract of a result that has callbacks itself, or that is such a function. */
   readonly resultCalls?: Calls;
   readonly resultCall?: CallContract;
-  /** Whether the first argument has the node's clock. */
-  readonly bringsClock?: boolean;
+  /** Whether the first argument has the node's clock and logger. */
+  readonly bringsNode?: boolean;
   /** How long the call can be pending before it causes a warning, in ms of real time. */
   readonly overdueAfter?: number;
   /** Whether success promises durability. */
@@ -47,7 +49,8 @@ type Answer = readonly [error: Error | null, ...results: unknown[]];
 /** Guards one implementation of a seam, and the objects that it hands out. */
 export class SeamGuard {
   readonly #code: ErrorCode;
-  readonly #warn: Warn;
+  #logger: Logger | undefined;
+  readonly #warnings = new Set<string>();
   readonly #targets = new WeakMap<object, object>();
   readonly #forwarders = new WeakMap<Method, Method>();
   #clock: Clock | undefined;
@@ -58,14 +61,14 @@ export class SeamGuard {
   /** The failure of a write that had already reported success. The next write reports it. */
   #lateFailure: Error | null = null;
 
-  /** `code` is that of the errors about mistakes. `warn` must drop repetitions. */
-  constructor(code: ErrorCode, warn: Warn) {
+  /** `code` is that of the errors about mistakes. Without a `logger`, warnings go to the node's once it is known. */
+  constructor(code: ErrorCode, logger?: Logger) {
     this.#code = code;
-    this.#warn = warn;
+    this.#logger = logger;
   }
 
-  /** A live view of `target`. Calling one of the `expected` methods fails if the target lacks it. */
-  view<T extends object>(target: T, name: string, calls: Calls, expected: readonly string[] = []): T {
+  /** A live view of `target`. */
+  view<T extends object>(target: T, name: string, calls: Calls): T {
     // The proxy has a target of its own, because it could not replace the methods of a frozen one.
     const view = new Proxy({} as T, {
       has: (_, key) => key in target,
@@ -79,8 +82,8 @@ export class SeamGuard {
           };
         if (typeof key !== 'string' || !Object.hasOwn(calls, key))
           return typeof value === 'function' ? this.#forwarder(value as Method, target) : value;
-        if (typeof value !== 'function' && !expected.includes(key)) return undefined;
-        return (...args: unknown[]) => this.#call(`${name}.${key}`, calls[key], target, value, args);
+        if (typeof value !== 'function') return undefined;
+        return (...args: unknown[]) => this.#call(`${name}.${key}`, calls[key], target, value as Method, args);
       },
     });
     this.#targets.set(view, target);
@@ -96,8 +99,12 @@ export class SeamGuard {
     return getOrAdd(this.#forwarders, method, () => forward);
   }
 
-  #call(name: string, call: CallContract, target: unknown, method: unknown, args: unknown[]): void {
-    if (call.bringsClock) this.#clock = (args[0] as { readonly clock: Clock }).clock;
+  #call(name: string, call: CallContract, target: unknown, method: Method, args: unknown[]): void {
+    if (call.bringsNode) {
+      const node = args[0] as { readonly clock: Clock; readonly logger: Logger };
+      this.#clock = node.clock;
+      this.#logger ??= node.logger;
+    }
     const done = args[call.done] as Method;
     let answer: Answer | undefined;
     let hasReturned = false;
@@ -123,7 +130,7 @@ export class SeamGuard {
       settle([cause instanceof ZabError ? cause : this.#error(`${name} ${mistake}`, cause)], 'failed after its done');
     const ended = (isPromise: boolean): void => {
       if (answer !== undefined || this.#known.has(name)) return;
-      const lacksDone = cannotSee(method as Method, call.done);
+      const lacksDone = cannotSee(method, call.done);
       if (!isPromise && !lacksDone) return;
       const advice = `it must call done, its argument ${call.done + 1}, because what it returns is ignored`;
       if (isPromise && lacksDone && !call.isUnawaited)
@@ -141,7 +148,7 @@ export class SeamGuard {
       settle(this.#answerOf(name, call, given), 'called done more than once');
     };
     try {
-      const returned: unknown = typeof method === 'function' ? method.apply(target, args) : fail('is missing');
+      const returned: unknown = method.apply(target, args);
       if (!isThenable(returned)) ended(false);
       else
         returned.then(
@@ -178,7 +185,8 @@ export class SeamGuard {
     if (problem !== undefined) return [this.#error(`${name} called done(null, result), but the result ${problem}`)];
     const { resultCalls, resultCall } = call;
     if (resultCalls) return [null, this.view(result as object, `${name}()`, resultCalls)];
-    if (resultCall) return [null, (...args: unknown[]) => this.#call(`${name}()`, resultCall, undefined, result, args)];
+    if (resultCall)
+      return [null, (...args: unknown[]) => this.#call(`${name}()`, resultCall, undefined, result as Method, args)];
     return [null, result, ...more];
   }
 
@@ -187,6 +195,11 @@ export class SeamGuard {
     const failure = this.#error(`${mistake}: ${error.message}`, error);
     this.#warn(failure.message);
     if (isWrite && hadSucceeded) this.#lateFailure ??= failure;
+  }
+
+  #warn(message: string): void {
+    if (!this.#warnings.has(message)) (this.#logger ?? defaultLogger)('warn', message);
+    this.#warnings.add(message);
   }
 
   #takeLateFailure(): Error | null {

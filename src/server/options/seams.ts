@@ -1,8 +1,10 @@
-import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
-import { methodsProblem, missingMethods, typeName, type Warn, withMethods } from '../../base/validation/rules.ts';
+import type { ErrorCode } from '../../base/model/errors.ts';
+import { methodsProblem, typeName, withMethods } from '../../base/validation/rules.ts';
+import { optionError } from '../../base/validation/values.ts';
 import { OpenableStorage } from '../../io/storage/openable-storage.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { FileSystem } from '../../seams/file-system.ts';
+import type { Logger } from '../../seams/logger.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Storage } from '../../seams/storage.ts';
 import type { Transport } from '../../seams/transport.ts';
@@ -10,12 +12,11 @@ import { type CallContract, type Calls, SeamGuard } from './seam-guard.ts';
 
 /* The rules through which an application's seams enter. The seams that the platform supplies do not pass them. */
 
-/** The methods without which a seam is refused. */
+/** The methods that tell a seam from another value. One with a guard also needs all that the guard calls. */
 export const SEAM_METHODS = {
   storage: ['open', 'recover', 'append'],
   transport: ['open'],
   sockets: ['connect', 'listen', 'lookup'],
-  fs: ['open', 'readdir'],
   clock: ['now', 'wall', 'setTimer', 'clearTimer', 'defer'],
   random: ['below'],
   processMeter: ['start', 'stop', 'gauges', 'families'],
@@ -30,10 +31,10 @@ export function checkedClock(clock: Clock): Clock {
     const time: unknown = clock[method]();
     // A value that converts to a number, such as a Date, is tolerated.
     if (typeof time === 'bigint' || Number.isNaN(Number(time)))
-      throw new ZabError('BAD_OPTIONS', `option clock.${method}: must return a number of ms, not ${typeName(time)}`);
+      throw optionError(`clock.${method}`, `must return a number of ms, not ${typeName(time)}`);
   }
   if (Object.is(clock.setTimer, globalThis.setTimeout))
-    throw new ZabError('BAD_OPTIONS', 'option clock.setTimer: must take (ms, fn), but setTimeout takes (fn, ms)');
+    throw optionError('clock.setTimer', 'must take (ms, fn), but setTimeout takes (fn, ms)');
   return clock;
 }
 
@@ -59,7 +60,7 @@ const recovered: ResultCheck = (value) => {
   return epoch && `needs a number as ${epoch}, not ${typeName(found[epoch])}`;
 };
 
-const OPEN: Omit<CallContract, 'done'> = { bringsClock: true, overdueAfter: 5000 };
+const OPEN: Omit<CallContract, 'done'> = { bringsNode: true, overdueAfter: 5000 };
 const WRITE: CallContract = { done: 1, isWrite: true };
 const CLOSE: CallContract = { done: 0, cannotFail: true };
 
@@ -132,7 +133,7 @@ const OPTIONAL_FILE_SYSTEM: Calls = {
 };
 
 /** Checks the methods of the option `name`, and returns it behind a {@link SeamGuard}. Throws BAD_OPTIONS. */
-type SeamRule<T> = (value: unknown, name: string, warn: Warn) => T;
+type SeamRule<T> = (value: unknown, name: string, logger?: Logger) => T;
 
 function guarded<T extends object>(
   required: readonly string[],
@@ -140,14 +141,9 @@ function guarded<T extends object>(
   calls: Calls,
   optional?: Calls,
 ): SeamRule<T> {
-  const expected = [...new Set([...required, ...Object.keys(calls)])];
-  return (value, name, warn) => {
-    if (missingMethods(value, required).length > 0) withMethods(...expected)(value, name, warn);
-    // A node can run for long without the other methods, so their absence is no error yet.
-    const missing = missingMethods(value, expected);
-    if (missing.length > 0) warn(`option ${name} lacks ${missing.join(', ')}; a call of a missing method will fail`);
-    return new SeamGuard(code, warn).view(value as T, name, { ...calls, ...optional }, expected);
-  };
+  const check = withMethods(...new Set([...required, ...Object.keys(calls)]));
+  return (value, name, logger) =>
+    new SeamGuard(code, logger).view(check(value, name) as T, name, { ...calls, ...optional });
 }
 
 const guardedStorage: SeamRule<Storage> = guarded(SEAM_METHODS.storage, 'STORAGE_FAILED', STORAGE, OPTIONAL_STORAGE);
@@ -159,14 +155,9 @@ const isBuiltIn = (value: unknown): value is Storage =>
     (key) => Reflect.get(value, key) === Object.getPrototypeOf(value)[key],
   );
 
-export const customStorage: SeamRule<Storage> = (value, name, warn) =>
-  isBuiltIn(value) ? value : guardedStorage(value, name, warn);
+export const customStorage: SeamRule<Storage> = (value, name, logger) =>
+  isBuiltIn(value) ? value : guardedStorage(value, name, logger);
 export const customTransport: SeamRule<Transport> = guarded(SEAM_METHODS.transport, 'BAD_OPTIONS', TRANSPORT);
 export const customSockets: SeamRule<Sockets> = guarded(SEAM_METHODS.sockets, 'BAD_OPTIONS', SOCKETS);
 export const customClientSockets: SeamRule<Sockets> = guarded(['connect'], 'BAD_OPTIONS', { lookup: SOCKETS.lookup });
-export const customFileSystem: SeamRule<FileSystem> = guarded(
-  SEAM_METHODS.fs,
-  'STORAGE_FAILED',
-  FILE_SYSTEM,
-  OPTIONAL_FILE_SYSTEM,
-);
+export const customFileSystem: SeamRule<FileSystem> = guarded([], 'STORAGE_FAILED', FILE_SYSTEM, OPTIONAL_FILE_SYSTEM);

@@ -19,11 +19,10 @@ import {
   typed,
   withMethods,
 } from '../../base/validation/rules.ts';
-import { badOption } from '../../base/validation/values.ts';
+import { badOption, optionError } from '../../base/validation/values.ts';
 import type { ConnectOptions, Credential } from '../../client/remote/options.ts';
 import { isLogger, LOGGER_FORMS } from '../../client/session/logging.ts';
 import type { SaslLogin } from '../../io/auth/sasl-client.ts';
-import { type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
 import type { QuorumSaslOptions, QuorumSecurity, QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { TlsClientOptions, TlsOptions, TlsServerOptions } from '../../seams/tls.ts';
@@ -35,12 +34,8 @@ const backupDirectory: OptionRule = typed(
   `a directory, or an object with ${BACKUP_METHODS.join(', ')}`,
   (value) => typeof value === 'string' && value !== '',
 );
-const backupTarget: OptionRule = (value, name, warn) =>
-  (Object(value) === value && !(value instanceof URL) ? withMethods(...BACKUP_METHODS) : backupDirectory)(
-    value,
-    name,
-    warn,
-  );
+const backupTarget: OptionRule = (value, name) =>
+  (Object(value) === value && !(value instanceof URL) ? withMethods(...BACKUP_METHODS) : backupDirectory)(value, name);
 
 /*
  * Every option of the public functions, with the rule for its type. The compiler compares a table with its type of
@@ -67,7 +62,7 @@ const TLS = {
   maxVersion: orNull(string),
 } satisfies OptionRules<TlsOptions>;
 
-/** Options that are passed through to the `tls` module. */
+/** The other settings of a secure context, which are passed through to the `tls` module. */
 const PASSTHROUGH_TLS = {
   allowPartialTrustChain: boolean,
   dhparam: checkedWithRange,
@@ -93,14 +88,23 @@ const TLS_SERVER = {
 } satisfies OptionRules<TlsServerOptions>;
 
 const tlsFields = <Options>(rules: OptionRules<Options>): OptionRule =>
-  renewable(fields({ ...PASSTHROUGH_TLS, ...rules }, { keepsUnknown: true }));
+  renewable(fields({ ...PASSTHROUGH_TLS, ...rules }));
 const clientSideTls: OptionRule = tlsFields<TlsClientOptions>(TLS_CLIENT);
 const serverSideTls: OptionRule = tlsFields<TlsServerOptions>(TLS_SERVER);
 
 const secretText: OptionRule = typed('a string or a list of strings', (value) => typeof value === 'string');
 /** A list of secrets. It accepts undefined entries, so that it can name environment variables that are not set. */
-const secretList: OptionRule = listOf((value, name, warn) => (value === undefined ? value : string(value, name, warn)));
-const secrets: OptionRule = (value, name, warn) => (Array.isArray(value) ? secretList : secretText)(value, name, warn);
+const secretList: OptionRule = listOf((value, name) => (value === undefined ? value : string(value, name)));
+const secrets: OptionRule = (value, name) => (Array.isArray(value) ? secretList : secretText)(value, name);
+
+/** An empty password is most often an empty file or an unset variable. */
+const passwords: OptionRule = (value, name) => {
+  for (const [user, password] of Object.entries(record(value, name) as object)) {
+    if (user === '' || password === '' || typeof password !== 'string')
+      throw optionError(name, `must map user names to passwords that are not empty, unlike ${JSON.stringify(user)}`);
+  }
+  return value;
+};
 
 const QUORUM_SECURITY = {
   quorumTls: tlsFields<QuorumTlsOptions>({ ...TLS_CLIENT, ...TLS_SERVER }),
@@ -109,7 +113,7 @@ const QUORUM_SECURITY = {
   quorumSasl: fields<QuorumSaslOptions>({
     username: checkedWithRange,
     password: checkedWithRange,
-    users: record,
+    users: passwords,
     learnerRequireSasl: boolean,
     serverRequireSasl: boolean,
   }),
@@ -127,21 +131,6 @@ const SERVER = {
   client: fields<NonNullable<ServerSpec['client']>>({ host: checkedWithRange, port: checkedWithRange }),
 } satisfies OptionRules<Omit<ServerSpec, 'id'>>;
 
-/** An empty password is most often an empty file or an unset variable. */
-const passwords: OptionRule = (value, name, warn) => {
-  for (const [user, password] of Object.entries(record(value, name, warn) as object)) {
-    if (password === '')
-      warn(`option ${name}: the password of ${JSON.stringify(user)} is empty, so anyone can authenticate as this user`);
-  }
-  return value;
-};
-
-const clientSecret: OptionRule = (value, name, warn) => {
-  const checked = secrets(value, name, warn) as SecretOption;
-  warnIfWeak(name, secretsOf(name, checked), warn);
-  return checked;
-};
-
 const SIMPLE_RULES = Object.fromEntries(
   Object.keys(NODE_SETTINGS).map((name) => [name, checkedWithRange]),
 ) as OptionRules<typeof NODE_SETTINGS>;
@@ -157,7 +146,7 @@ export const NODE_RULES = {
   storage: orNull(customStorage),
   clock: checkedWithRange,
   random: checkedWithRange,
-  logger: checkedWithRange,
+  logger: typed(LOGGER_FORMS, isLogger),
   ensembleId: checkedWithRange,
   superDigest: checkedWithRange,
   digestAlg: checkedWithRange,
@@ -165,7 +154,7 @@ export const NODE_RULES = {
   allowSaslFailedClients: checkedWithRange,
   superUsers: orNull(listOf(fields<Id>({ scheme: checkedWithRange, id: checkedWithRange }))),
   enforceAuthSchemes: orNull(listOf(checkedWithRange)),
-  clientSecret,
+  clientSecret: secrets,
   authProviders: orNull(record),
   audit: checkedWithRange,
   procedures: orNull(record),
@@ -210,7 +199,7 @@ export const ENSEMBLE_NODE_RULES = {
   listenHost: string,
   clientTls: serverSideTls,
   clientPortUnification: orNull(boolean),
-  thread: (value, name, warn) => (typeof value === 'object' ? threadFields : checkedWithRange)(value, name, warn),
+  thread: (value, name) => (typeof value === 'object' ? threadFields : checkedWithRange)(value, name),
   admin: fields<AdminOptions>({
     ...HTTP,
     commandUrl: string,
@@ -242,7 +231,7 @@ export const ENSEMBLE_NODE_RULES = {
       restore: boolean,
       readOnly: boolean,
     },
-    { required: ['to'] },
+    ['to'],
   ),
   signal: orNull(withMethods('addEventListener')),
 } satisfies Record<string, OptionRule>;
@@ -264,7 +253,7 @@ export const CONNECT_SESSION_RULES = {
   sockets: customClientSockets,
   clock: withMethods('now', 'setTimer', 'clearTimer'),
   random: withMethods('below'),
-  logger: orNull(typed(LOGGER_FORMS, isLogger)),
+  logger: orNull(NODE_RULES.logger),
   auth: orNull(listOf(fields<Credential>({ scheme: checkedWithRange, credential: checkedWithRange }))),
   sasl: fields<SaslLogin>({ username: checkedWithRange, password: checkedWithRange }),
   secret: string,

@@ -1,9 +1,10 @@
 import type { EnsembleNodeOptions, ThreadOptions } from '../../api/ensemble-node-options.ts';
-import { ZabError } from '../../base/model/errors.ts';
-import { type Warn, warnIneffective } from '../../base/validation/rules.ts';
-import { badOption } from '../../base/validation/values.ts';
+import { checkNames, refuseIneffective } from '../../base/validation/rules.ts';
+import { badOption, optionError } from '../../base/validation/values.ts';
 import { memoryStorage } from '../../io/storage/memory-storage.ts';
 import type { Form } from './forms.ts';
+import { ENSEMBLE_NODE_RULES } from './tables.ts';
+import { FLEET_ONLY } from './ways-to-start.ts';
 
 /** Objects with methods, which a structured clone would lose. */
 const WITH_METHODS: ReadonlySet<string> = new Set([
@@ -99,7 +100,7 @@ function sendableOptions(options: object, hasModule: boolean): SendableOptions {
     if (value === undefined || APPLICATION_SIDE.has(name)) continue;
     if (!WITH_METHODS.has(name) && isSendable(value)) sent[name] = value;
     else if (hasModule) exported.push(name);
-    else throw notSendable(name);
+    else throw optionError(name, notSendable(name));
   }
   return { options: sent, exported };
 }
@@ -107,29 +108,24 @@ function sendableOptions(options: object, hasModule: boolean): SendableOptions {
 /** What Node.js and compilers add to the exports of a CommonJS module. */
 const INTEROP_EXPORTS: ReadonlySet<string> = new Set(['default', 'module.exports', '__esModule']);
 
-/** The options among the exports of a thread's module. */
-export function exportedOptions(exports: object, warn: Warn): Record<string, unknown> {
+/** The options among the exports of a thread's module. Throws BAD_OPTIONS for any other export. */
+export function exportedOptions(exports: object): Record<string, unknown> {
   const given = Object.entries(exports).filter(([, value]) => value !== undefined);
   const named = given.filter(([name]) => !INTEROP_EXPORTS.has(name));
   if (named.length === 0 && given.length > 0)
-    warn('the default export of thread.module has no effect: export each option by its name');
-  const applicationSide = named.map(([name]) => name).filter((name) => APPLICATION_SIDE.has(name));
-  warnIneffective(
-    Object.fromEntries(named),
-    applicationSide,
+    throw optionError('thread.module', 'must export each option by its name, not as default');
+  const options = Object.fromEntries(named);
+  checkNames(options, Object.keys(ENSEMBLE_NODE_RULES), 'thread.module');
+  refuseIneffective(
+    options,
+    [...APPLICATION_SIDE, 'discover', ...FLEET_ONLY],
     'as an export of thread.module: pass it to createEnsembleNode',
-    warn,
   );
-  return Object.fromEntries(named.filter(([name]) => !APPLICATION_SIDE.has(name)));
+  return options;
 }
 
-function notSendable(name: string): ZabError {
-  const advice = `export it as ${name} from a module, and pass that module as thread: { module: new URL('./module.js', import.meta.url) }`;
-  return new ZabError(
-    'BAD_OPTIONS',
-    `option ${name}: contains functions, which cannot be sent to the replica thread; ${advice}`,
-  );
-}
+const notSendable = (name: string): string =>
+  `contains functions, which cannot be sent to the replica thread; export it as ${name} from a module, and pass that module as thread: { module: new URL('./module.js', import.meta.url) }`;
 
 function isSendable(value: unknown): boolean {
   try {

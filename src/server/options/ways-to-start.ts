@@ -1,9 +1,8 @@
 import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
 import type { FleetOptions } from '../../api/fleet-options.ts';
 import type { JoinSettings } from '../../api/join-options.ts';
-import { ZabError } from '../../base/model/errors.ts';
-import { type Warn, warnIneffective } from '../../base/validation/rules.ts';
-import { badOption } from '../../base/validation/values.ts';
+import { refuseIneffective } from '../../base/validation/rules.ts';
+import { badOption, optionError } from '../../base/validation/values.ts';
 import type { Form } from './forms.ts';
 
 /** The options of every form of `createEnsembleNode`. */
@@ -29,9 +28,6 @@ const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {
   autocreate: 'set ensembleId to prevent a new ensemble',
 };
 
-const UNSET_DISCOVER =
-  'option discover is undefined, so this process starts a single server that shares no data or locks with any other. Set its variable, or omit the option if that is intended';
-
 /**
  * If one of these options is present but undefined, a variable is probably unset, and a single server would split the
  * data.
@@ -49,24 +45,25 @@ export function wayToStart(options: AnyOptions): WayToStart {
   return 'single';
 }
 
-/** Refuses the options that belong to another way to start. A member only warns of them, and drops them. */
-export function ownOptions<T extends AnyOptions>(options: T, way: WayToStart, warn: Warn): T {
+/** Refuses the options that belong to another way to start. */
+export function checkWayToStart(options: AnyOptions, way: WayToStart): void {
+  if (options.reconfigEnabled === false && (way === 'fleet' || way === 'join'))
+    throw badOption('reconfigEnabled', 'must be true with discover or join', false);
   if (way === 'fleet') {
     for (const [option, advice] of Object.entries(NOT_WITH_DISCOVER)) {
       if (options[option as keyof AnyOptions] !== undefined)
-        throw new ZabError('BAD_OPTIONS', `option ${option}: not available with discover: ${advice}`);
+        throw optionError(option, `not available with discover: ${advice}`);
     }
-    return options;
+    return;
   }
-  const fleetOnly = FLEET_ONLY.filter((name) => options?.[name] !== undefined);
-  if (way === 'single') {
-    // The variable behind `discover` is most likely unset. Every instance would serve a tree of its own.
-    if (fleetOnly.length > 0)
-      throw new ZabError('BAD_OPTIONS', `option discover: required with ${fleetOnly.join(', ')}`);
-    if ('discover' in options) warn(UNSET_DISCOVER);
-    return { ...options, standalone: true };
-  }
-  if (fleetOnly.length === 0) return options;
-  warnIneffective<AnyOptions>(options, fleetOnly, 'without discover', warn);
-  return { ...options, ...Object.fromEntries(fleetOnly.map((name) => [name, undefined])) };
+  // The variable behind `discover` is most likely unset. Every instance would serve a tree of its own.
+  if ('discover' in options)
+    throw optionError(
+      'discover',
+      'is undefined. Set its variable. For a single server, which shares no data or locks with any other, write ...(env.DISCOVER && { discover: env.DISCOVER })',
+    );
+  const fleetOnly = FLEET_ONLY.filter((name) => options[name] !== undefined);
+  if (fleetOnly.length > 0) throw optionError('discover', `required with ${fleetOnly.join(', ')}`);
+  if (way === 'join') refuseIneffective(options, ['servers', 'configVersion'], 'with join, which finds the members');
+  else if (way === 'member') refuseIneffective(options, ['self', 'signal'], 'without join or discover');
 }

@@ -1,12 +1,10 @@
-import { warnOnce } from '../warn-once.ts';
-
 /** One test of a conformance suite. */
 export interface ConformanceCase {
   readonly name: string;
   /**
    * Runs the test, and rejects if it fails. If the harness or the implementation lacks what the test needs, it calls
    * `context.skip(reason)`. With `it(name, run)`, Vitest, `node:test` and Mocha supply that context. Without one, as in
-   * Jest, a process warning names the skipped test.
+   * Jest, such a test rejects. To accept its reason there, call `run({ skip: console.warn })`.
    */
   run(context?: unknown): Promise<void>;
 }
@@ -34,8 +32,9 @@ export function conformanceCase(name: string, test: () => Promise<void>): Confor
     } catch (error) {
       if (!(error instanceof Skipped)) throw error;
       const context = [args[0], this].find(canSkip);
-      if (context !== undefined) context.skip(error.message);
-      else warnOnce(`the conformance test "${name}" was skipped: ${error.message}`);
+      if (context === undefined)
+        throw new Error(`the test cannot run: ${error.message}. To skip such tests, call run({ skip: console.warn })`);
+      context.skip(error.message);
     }
   }
   return { name, run };

@@ -8,11 +8,11 @@ import {
   type OptionRule,
   type OptionRules,
   orNull,
-  type Warn,
+  typed,
   withMethods,
 } from '../../base/validation/rules.ts';
 import { badOption, integerOption } from '../../base/validation/values.ts';
-import { warnerOf } from '../../client/session/logging.ts';
+import { loggerOf } from '../../client/session/logging.ts';
 import { memoryStorage } from '../../io/storage/memory-storage.ts';
 import { MemoryNetwork } from '../../io/transport/memory.ts';
 import { specOf } from '../../operations/fleet/status.ts';
@@ -26,7 +26,7 @@ import { MemoryEnsemble } from './ensemble.ts';
 import { MemoryFleet, testFleetOptions } from './fleet.ts';
 import { LOOPBACK, LoopbackPort } from './loopback-port.ts';
 import { Member } from './member.ts';
-import { withoutUnusable } from './node-options.ts';
+import { refuseUnusable } from './node-options.ts';
 import { StartWatch } from './start-watch.ts';
 
 const USE_PORTS = 'use clientPorts';
@@ -46,29 +46,22 @@ const OWN_OPTIONS: Record<Exclude<keyof PortableNodeOptions, keyof TestEnsembleO
   secureClientHost: NO_TLS,
 };
 
-/** A seam in another form only causes a warning, so that a test can pass the options of a production node. */
-const seamAs = (type: 'function' | 'object', advice: string, rule: OptionRule = checkedWithRange): OptionRule =>
-  orNull((value, name, warn) =>
-    typeof value === type
-      ? rule(value, name, warn)
-      : void warn(`option ${name} has no effect in createTestEnsemble unless it is ${advice}`),
-  );
-const PER_NODE: OptionRule = seamAs('function', 'a function that creates one for each node: ({ id, clock }) => ...');
-const forAllNodes = (methods: readonly string[]): OptionRule =>
-  seamAs('object', 'one object for all nodes', withMethods(...methods));
+const PER_NODE: OptionRule = orNull(
+  typed('a function that creates one for each node, ({ id, clock }) => ...', (value) => typeof value === 'function'),
+);
 
 const FLEET_RULE = fields({ voters: checkedWithRange });
 
 const RULES = {
   ...Object.fromEntries(Object.entries(NODE_RULES).filter(([name]) => !(name in OWN_OPTIONS))),
-  fleet: (value, ...rest) => (typeof value === 'object' ? FLEET_RULE : boolean)(value, ...rest),
+  fleet: (value, name) => (typeof value === 'object' ? FLEET_RULE : boolean)(value, name),
   size: checkedWithRange,
   observers: checkedWithRange,
   clientPorts: boolean,
   storage: PER_NODE,
   transport: PER_NODE,
-  clock: forAllNodes(SEAM_METHODS.clock),
-  random: forAllNodes(SEAM_METHODS.random),
+  clock: orNull(withMethods(...SEAM_METHODS.clock)),
+  random: orNull(withMethods(...SEAM_METHODS.random)),
 } as OptionRules<TestEnsembleOptions>;
 
 /**
@@ -85,8 +78,8 @@ export async function createTestEnsemble<Procedures = any>(
   options: number | TestEnsembleOptions = {},
 ): Promise<TestEnsemble<Procedures>> {
   const given = typeof options === 'number' ? { size: options } : options;
-  const warn = warnerOf(given);
-  const checked = checkedCopy(withoutUnusable(given, 'createTestEnsemble', OWN_OPTIONS, warn), RULES, warn);
+  refuseUnusable(given, 'createTestEnsemble', OWN_OPTIONS);
+  const checked = checkedCopy(given, RULES);
   const { size = 3, observers = 0, clientPorts = false, fleet: form, ...shared } = checked;
   integerOption('size', size, 1, 31);
   integerOption('observers', observers, 0, 100);
@@ -98,7 +91,7 @@ export async function createTestEnsemble<Procedures = any>(
   let ensemble: MemoryEnsemble | undefined;
   try {
     while (clientPorts && ports.length < servers.length) ports.push(await LoopbackPort.open());
-    ensemble = ensembleOf(servers, ports, shared, fleet, watch, warn);
+    ensemble = ensembleOf(servers, ports, shared, fleet, watch);
     await watch.started(ensemble.start(), ensemble.nodes);
     return ensemble;
   } catch (error) {
@@ -151,9 +144,10 @@ function ensembleOf(
   { storage = memoryStorage, transport, clock = systemClock(), random, ...shared }: TestEnsembleOptions,
   fleetOptions: ResolvedFleet | undefined,
   watch: StartWatch,
-  warn: Warn,
 ): MemoryEnsemble {
   const network = new MemoryNetwork(clock);
+  // Without this, the mistakes of a seam would go to the silent logger of its node.
+  const logger = loggerOf(shared.logger);
   const servers = addresses.map((server, i) => ({
     ...server,
     client: ports[i] && { host: LOOPBACK, port: ports[i].number },
@@ -172,15 +166,15 @@ function ensembleOf(
     clock,
     random: random ?? systemRandom(),
     transport: transport
-      ? watch.observe(id, customTransport(transport({ id, clock }), 'transport()', warn))
+      ? watch.observe(id, customTransport(transport({ id, clock }), 'transport()', logger))
       : network.transport(),
-    storage: customStorage(storage({ id, clock }), 'storage()', warn),
+    storage: customStorage(storage({ id, clock }), 'storage()', logger),
   });
   const fleet = fleetOptions && new MemoryFleet(fleetOptions, servers, clock, shared.ensembleId);
   return new MemoryEnsemble({
     fleet,
     network: transport ? undefined : network,
     ports,
-    members: (changed) => servers.map((server, i) => new Member(optionsOf(server, i), changed, fleet)),
+    members: (events) => servers.map((server, i) => new Member(optionsOf(server, i), events, fleet)),
   });
 }

@@ -1,9 +1,11 @@
-import { emitHostWarning } from '../../base/util/host-warning.ts';
-import { warnOnce } from '../warn-once.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { hint } from '../hint.ts';
 import { DEFAULT_LONGEST, type Fault } from './faults.ts';
 import { isPlan, type ObservedRun, type RunOptions } from './run.ts';
 
-/** Warns of an exploration that has tested less than it appears to. */
+const WHY = 'due or possible before the scenario ended or called calm()';
+
+/** Fails an exploration that has tested nothing, and warns of one that has tested less than it appears to. */
 export class BlindSpots {
   readonly #wantsFaults: boolean;
   #runs = 0;
@@ -38,24 +40,28 @@ export class BlindSpots {
     this.#hasExpiredHolder ||= hasExpiredHolder;
   }
 
-  warn(): void {
-    const gap = this.#gap();
-    if (gap !== undefined) emitHostWarning(gap);
+  /** Throws BAD_OPTIONS. */
+  check(): void {
+    const problem = this.#whyNothingIsTested();
+    if (problem !== undefined) throw new ZabError('BAD_OPTIONS', `explore ${problem}`);
+    const [first] = this.#unused.values();
+    if (this.#wantsFaults && this.#untouched.length > 0)
+      hint(
+        `explore injected no fault in ${this.#untouched.length} of ${this.#runs} runs, such as seed ${this.#untouched[0]}: none was ${WHY}`,
+      );
+    else if (first !== undefined && !this.#hasFailure)
+      hint(
+        `explore never injected ${this.#unused.size} of the plan's faults, such as the ${first.kind} at ${first.at} ms: it was not ${WHY}`,
+      );
     this.#warnOfShortFaults();
   }
 
-  /** The most basic thing that has not happened, if any. */
-  #gap(): string | undefined {
-    const why = 'due or possible before the scenario ended or called calm()';
-    if (this.#runs === 0) return 'explore had no seeds, so it has tested nothing';
-    if (this.#wantsFaults && this.#untouched.length > 0)
-      return `explore injected no fault in ${this.#untouched.length} of ${this.#runs} runs, such as seed ${this.#untouched[0]}: none was ${why}. Await its work or sim.advance(duration), or set faults: false`;
-    if (this.#hasFailure) return undefined;
-    const [first] = this.#unused.values();
-    if (first !== undefined)
-      return `explore never injected ${this.#unused.size} of the plan's faults, such as the ${first.kind} at ${first.at} ms: it was not ${why}`;
-    return this.#areProgramsIdle
-      ? 'explore saw no successful write in any run. Unless the programs only read, they hang or ignore the errors of all their calls'
+  #whyNothingIsTested(): string | undefined {
+    if (this.#runs === 0) return 'had no seeds, so it has tested nothing';
+    if (this.#wantsFaults && this.#untouched.length === this.#runs)
+      return `injected no fault in any run: none was ${WHY}. Await its work or sim.advance(duration), or set faults: false`;
+    return this.#areProgramsIdle && !this.#hasFailure
+      ? 'saw no successful write in any run: the programs hang or ignore the errors of all their calls. If they only read, add one that writes'
       : undefined;
   }
 
@@ -63,7 +69,7 @@ export class BlindSpots {
   #warnOfShortFaults(): void {
     const [longest, timeout] = [this.#longest, this.#timeout];
     if (!this.#hasFaults || this.#hasExpiredHolder || longest > timeout || !Number.isFinite(timeout)) return;
-    warnOnce(
+    hint(
       `no fault can outlast a session that held a lock or a job, so a missing fence goes unnoticed: faults last at most ${longest} ms, and the session ${timeout} ms. Use the default faults of fleet: true, or raise faults.longest and duration`,
     );
   }

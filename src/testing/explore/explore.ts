@@ -8,13 +8,14 @@ import {
   callback,
   checkedCopy,
   checkedWithRange,
+  checkNames,
   type OptionRules,
   typed,
 } from '../../base/validation/rules.ts';
+import { hint } from '../hint.ts';
 import { playerOf } from '../player/record.ts';
 import { Violation } from '../probes/probe.ts';
 import { formatLine } from '../time/trace.ts';
-import { warnOnce } from '../warn-once.ts';
 import { BlindSpots } from './blind-spots.ts';
 import { describeFault } from './faults.ts';
 import { Progress } from './progress.ts';
@@ -52,10 +53,10 @@ export interface ExploreOptions extends RunOptions {
 }
 
 const isSeeds = (value: unknown): boolean =>
-  typeof value === 'number' ? value >= 0 : typeof value === 'object' && value !== null && Symbol.iterator in value;
+  typeof value === 'number' ? value >= 1 : typeof value === 'object' && value !== null && Symbol.iterator in value;
 
 const RULES: OptionRules<ExploreOptions> = {
-  seeds: typed('a count from 0 or an iterable of seeds', isSeeds),
+  seeds: typed('a count from 1 or an iterable of seeds', isSeeds),
   scenario: callback,
   simulateGlobals: boolean,
   fleet: checkedWithRange,
@@ -122,10 +123,11 @@ const summary = ({ faults }: RunResult): string =>
  * A failing run is first replayed. If any event differs, the report says so: the code under test then takes time or
  * random numbers from outside the simulation.
  *
- * A process warning says if a run has passed without any fault being injected.
+ * Rejects with BAD_OPTIONS if it has tested nothing: without a seed, if no run had a fault although `faults` is not
+ * false, or if the programs wrote nothing in any run.
  */
 export async function explore(options: ExploreOptions): Promise<Exploration> {
-  checkedCopy(options, RULES, warnOnce, ['seeds']);
+  checkedCopy(options, RULES, ['seeds']);
   const { seeds, stopAtFirst = true, onRun } = options;
   const failures: RunResult[] = [];
   const blindSpots = new BlindSpots(options);
@@ -142,13 +144,13 @@ export async function explore(options: ExploreOptions): Promise<Exploration> {
     blindSpots.add(result);
     onRun?.(result);
     for (const fault of result.observations.skipped)
-      warnOnce(`the fault at ${describeFault(fault)} was skipped: ${WHY_SKIPPED}`);
+      hint(`the fault at ${describeFault(fault)} was skipped: ${WHY_SKIPPED}`);
     if (result.failure === null) continue;
     const least = await investigate(result, options);
     failures.push(least);
     if (stopAtFirst) throw new ExplorationFailed(least);
   }
-  blindSpots.warn();
+  blindSpots.check();
   return { ...totals, failures };
 }
 
@@ -198,7 +200,8 @@ const NOT_REPEATABLE =
   'THIS RUN CANNOT BE REPEATED: the same seed produced a different run. The code under test must take time and random numbers only from the simulation, and its modules must not keep state from an earlier run.';
 
 /** Runs one seed of an exploration again. A failure is part of the result, which covers everything up to it. */
-export function replay(seed: number, options: RunOptions): Promise<RunResult> {
+export async function replay(seed: number, options: RunOptions): Promise<RunResult> {
+  checkNames(options, Object.keys(RULES));
   return runSeed(seed, options);
 }
 

@@ -1,3 +1,4 @@
+import { checkNames } from '../../base/validation/rules.ts';
 import type { Chance } from '../time/chance.ts';
 import { FIRST_CLIENT, whoIs } from '../time/trace.ts';
 
@@ -193,6 +194,7 @@ const WAYS: Partial<Record<Fault['kind'], readonly string[]>> = {
 
 /** Fills in the defaults of a fault. Throws a RangeError if the fault is not valid. */
 export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault {
+  checkNames(fault, ['at', 'write', 'kind', 'servers', 'ms', 'amount', 'how'], 'faults[]');
   const kind = fault.kind as FaultKind;
   const { at, ms = 1000, amount = AMOUNTS[kind] ?? 0, how = WAYS[kind]?.[0] ?? '' } = fault;
   const refuse = (what: string): never => {

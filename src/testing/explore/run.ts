@@ -1,12 +1,13 @@
+import { checkNames } from '../../base/validation/rules.ts';
 import type { Simulation } from '../api/simulation.ts';
 import { drawFleetFaults, fleetDuration } from '../fleet/default-faults.ts';
+import { hint } from '../hint.ts';
 import { Journal } from '../journal/journal.ts';
 import { Coverage } from '../probes/coverage.ts';
 import type { SimulationOptions } from '../simulation-options.ts';
 import { Simulator } from '../simulator.ts';
 import { Chance } from '../time/chance.ts';
 import type { TraceLine } from '../time/trace.ts';
-import { warnOnce } from '../warn-once.ts';
 import { drawFaults, type Fault, type FaultMix, type WholeFault, wholeFault } from './faults.ts';
 import { finale } from './finale.ts';
 import { Nemesis } from './nemesis.ts';
@@ -197,7 +198,9 @@ export async function runWatched(
 /** The plan in the options; null if the plan has to be drawn. */
 function givenPlan(sim: Simulator, faults: RunOptions['faults'] = {}): readonly WholeFault[] | null {
   if (faults === false) return [];
-  return isPlan(faults) ? faults.map((fault) => wholeFault(fault, sim.servers)) : null;
+  if (isPlan(faults)) return faults.map((fault) => wholeFault(fault, sim.servers));
+  checkNames(faults, ['kinds', 'density', 'longest', 'clients'], 'faults');
+  return null;
 }
 
 function drawPlan(sim: Simulator, duration: number, mix: FaultMix = {}): readonly WholeFault[] {
@@ -221,7 +224,7 @@ async function run(sim: Simulator, nemesis: Nemesis, begin: () => void, duration
   };
   const began = sim.now;
   const counts = await sim.run(() => options.scenario(sim, control));
-  if (sim.now === began) warnOnce('a scenario ended before any simulated time had passed; await sim.advance(duration)');
+  if (sim.now === began) hint('a scenario ended before any simulated time had passed; await sim.advance(duration)');
   nemesis.end();
   await (options.finale ?? finale)(sim);
   return counts instanceof Map ? (counts as ReadonlyMap<string, number>) : new Map<string, number>();

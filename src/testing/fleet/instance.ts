@@ -99,7 +99,7 @@ export class SimInstance extends SimServer {
     this.#logger = launch.logger;
     const fleet = resolveFleet(launch.settings, () => {});
     const host = this.#hostOf(launch, random, abort.signal);
-    const settings = launch.backups && resolveBackups(launch.backups, { ensembleId: host.ensembleId }, host.warn);
+    const settings = launch.backups && resolveBackups(launch.backups, { ensembleId: host.ensembleId }, host.logger);
     const backups = settings && fleetBackups(settings, fleet.name, this.disk, host);
     let assembled: AssembledNode;
     const create: InstanceHost['create'] = (...parts) => (assembled = host.create(...parts) as AssembledNode);
@@ -157,7 +157,6 @@ export class SimInstance extends SimServer {
       listenHost: settings.listenHost,
       client: clientOf(options),
       logger: (...line) => this.log(...line),
-      warn: (text) => this.log('warn', text),
       machine: `machine-${this.placement}`,
       hostName: `instance-${this.id}`,
       newId: () => this.#newId(),

@@ -2,11 +2,11 @@ import { ZabError } from '../../base/model/errors.ts';
 import { asError } from '../../base/util/assert.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { hint } from '../hint.ts';
 import { Violation } from '../probes/probe.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Machine } from '../time/machine.ts';
 import { whoIs } from '../time/trace.ts';
-import { warnOnce } from '../warn-once.ts';
 import { AdoptedTimers, type HostImmediate, type HostTimeout, type InContext } from './timers.ts';
 
 /**
@@ -64,22 +64,19 @@ export class Scope {
    */
   reportTimer(timeout: HostTimeout, site: string): void {
     if (this.kind === 'scenario')
-      return warnOnce('a scenario sets a real timer. Use sim.advance(), or move the code into a program.', site);
-    warnOnce(`a simulated process sets a real timer, which will not fire. ${USE_THE_OPTION}`, site);
+      return hint('a scenario sets a real timer. Use sim.advance(), or move the code into a program.', site);
+    hint(`a simulated process sets a real timer, which will not fire. ${USE_THE_OPTION}`, site);
     const what = `waits for a real timer of ${timeout._idleTimeout} ms (setTimeout or similar). ${USE_THE_OPTION}`;
     this.#timers.adopt(timeout, (_, hasRef) => hasRef && this.#fail('RealTimer', what, site));
   }
 
   reportFakeTimer(site: string): void {
-    warnOnce(
-      "a simulation sets a test runner's fake timer, which does not follow simulated time. Turn them off.",
-      site,
-    );
+    hint("a simulation sets a test runner's fake timer, which does not follow simulated time. Turn them off.", site);
   }
 
   /** Only a warning, because an addon can also create a resource for a synchronous callback. */
   reportAddon(site: string): void {
-    warnOnce('a simulation starts asynchronous work in a native addon, which does not follow simulated time.', site);
+    hint('a simulation starts asynchronous work in a native addon, which does not follow simulated time.', site);
   }
 
   /** As for a program that throws, an error that only says that the node has stopped is no failure. */
@@ -87,9 +84,7 @@ export class Scope {
     const { id, kernel } = this.#machine;
     const cause = asError(reason);
     if (!this.#hasEnded && cause instanceof ShutdownError)
-      warnOnce(
-        'a program leaves NODE_STOPPED unhandled during a shutdown, which would crash a real process. Catch it.',
-      );
+      hint('a program leaves NODE_STOPPED unhandled during a shutdown, which would crash a real process. Catch it.');
     if (this.#hasEnded || (cause instanceof ZabError && cause.code === 'NODE_STOPPED')) return;
     const what = `an unhandled rejection would have crashed the process: ${cause.stack}`;
     kernel.fail(new Error(`${whoIs(id)}: ${what}`, { cause }));
@@ -100,12 +95,12 @@ export class Scope {
   }
 
   reportSignalHandler(site: string): void {
-    warnOnce('a simulated process handles a signal, which it never gets: a deployment calls node.shutdown().', site);
+    hint('a simulated process handles a signal, which it never gets: a deployment calls node.shutdown().', site);
   }
 
   reportIo(name: string, site: string): void {
     const why = 'which does not follow simulated time. Use a fake or a synchronous call, or do it before the run.';
-    if (this.kind === 'scenario') warnOnce(`a scenario starts real I/O (${name}), ${why}`, site);
+    if (this.kind === 'scenario') hint(`a scenario starts real I/O (${name}), ${why}`, site);
     else this.#fail('RealIo', `starts real I/O (${name}), ${why}`, site);
   }
 

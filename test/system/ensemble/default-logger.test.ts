@@ -56,7 +56,7 @@ describe.each([false, true])('with thread: %s', (thread) => {
 
   test('a logger gets every line, and nothing is printed', async () => {
     const levels = new Set<string>();
-    await causeWarnings({ thread, unknownOption: 1, logger: (level) => levels.add(level) });
+    await causeWarnings({ thread, logger: (level) => levels.add(level) });
     expect([printed, [...levels]]).toEqual([[], expect.arrayContaining(['info', 'warn', 'error'])]);
   });
 
@@ -96,15 +96,13 @@ test.each([false, true])('a test ensemble prints only the faults of the applicat
   await eventually('the failure', () => failing.role === 'stopped');
   expect(printed).toEqual([]);
 
-  node.watch('/b', brokenListener);
-  await node.session.create('/b');
   await expect(node.session.call('broken')).rejects.toThrow();
   const queue = new Queue(node.session, '/jobs', { codec: text }).on('deadLetter', () => {});
   await queue.put('a');
   void queue.work(brokenListener, { attempts: 2 });
-  await eventually('the job has failed', () => printed.length === 3);
+  await eventually('the job has failed', () => printed.length === 2);
   expect(printed).toEqual(
-    ['a listener', 'procedure broken', '/jobs'].map((subject) => expect.stringMatching(`${subject}[^]*at .*broken`)),
+    ['procedure broken', '/jobs'].map((subject) => expect.stringMatching(`${subject}[^]*at .*broken`)),
   );
 });
 
@@ -141,13 +139,6 @@ test('a shutdown that abandons a job causes one', async () => {
   await new Lock(node.session, '/lock').acquire();
   await node.shutdown({ timeout: 200 });
   expect(printed.filter((line) => line.includes('timed out while waiting for jobs'))).toHaveLength(1);
-});
-
-test('an unset discover causes one, and an omitted one does not', async () => {
-  await (await start({})).stop();
-  expect(warnings()).toEqual([]);
-  await start({ discover: undefined, secret: undefined });
-  expect(warnings()).toEqual([expect.stringContaining('option discover is undefined')]);
 });
 
 test('an unset clientSecret causes one if a port is open', async () => {

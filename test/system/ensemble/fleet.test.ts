@@ -254,7 +254,7 @@ test('a data directory alone starts a single server, which keeps its data', asyn
 });
 
 test.each<[object, string]>([
-  [{ discover: undefined }, 'option discover: required with name, secret'],
+  [{ discover: undefined }, 'option discover: is undefined'],
   [{ discover: '' }, 'option discover: must name at least one host'],
   [{ discover: 'http://app' }, 'option discover: '],
   [{ discover: [1] }, 'option discover: must be a string or a list of strings'],

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { loggerOf } from '../../../src/client/session/logging.ts';
 import { connect, createEnsembleNode, type LogLevel, type ObjectLogger } from '../../../src/index.ts';
@@ -47,13 +47,10 @@ test.for([false, true])('an instance logs to an object, with thread: %s', async 
   expect(logger.calls).toContainEqual(line('error', 'a listener of the application failed', { err: error }));
 });
 
-test('a client and the warnings about its options log to an object', async () => {
-  const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warning.mockRestore());
+test('a client logs to an object', async () => {
   await using node = await createEnsembleNode({ dataDir: scratch()('data'), clientHost: '127.0.0.1', clientPort: 0 });
-  const options = { logger: new Recorder(), timeOut: 5000 };
+  const options = { logger: new Recorder() };
   await using _session = await connect(`127.0.0.1:${node.ports.client}`, options);
-  expect(options.logger.calls).toContainEqual(line('warn', 'option timeOut is unknown'));
   expect(options.logger.calls).toContainEqual(line('info', 'Session establishment complete'));
 });
 

@@ -75,7 +75,7 @@ describe.each(['a single server', 'an instance'])('%s', (kind) => {
   test('with releaseTimeout, warns and keeps waiting', async () => {
     const start = await starter();
     const first = await start();
-    const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    const warning = vi.spyOn(console, 'error').mockImplementation(() => {});
     onTestFinished(() => warning.mockRestore());
     const second = start({ releaseTimeout: 60_000 });
     await eventually('the warning', () => warning.mock.calls.some(([text]) => `${text}`.includes('globalThis')));

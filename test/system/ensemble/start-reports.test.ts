@@ -207,11 +207,3 @@ test('a member that does not wait for its ports still serves with two equal ones
   const equal = { admin: { port }, prometheus: { port } };
   expect((await start({ ...FORMS.member(port), ...equal, releaseTimeout: 0 })).serving).toBe(true);
 });
-
-test('a URL in place of the directory of backups causes a warning', async () => {
-  const lines: string[] = [];
-  const logger = (_level: string, text: string) => void lines.push(text);
-  const options = { ...FORMS.fleet(2000), backups: { to: 's3://bucket/x' }, logger, signal: AbortSignal.abort() };
-  await expect(start(options)).rejects.toMatchObject({ code: 'ABORTED' });
-  expect(lines).toEqual([expect.stringMatching(/backups\.to is a URL.*s3-store\.ts/)]);
-});

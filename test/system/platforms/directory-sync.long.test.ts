@@ -19,11 +19,11 @@ it.each(['EINVAL', 'ENOTSUP'])(
   'everything works where syncing a directory fails with %s, with a warning',
   async (code) => {
     const at = scratch();
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
     failDirectorySyncs(code);
     await createEach({ dataDir: at('new/data'), dataLogDir: at('log') }, '/a');
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(`cannot sync directories (${code})`), 'ZabWarning']]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(`cannot sync directories (${code})`)]]);
     await restore((await backup(at('new/data'), at('backups'))).file, at('restored'));
     expect(await withServer({ dataDir: at('restored') }, (node) => node.tree.getData('/a')?.text())).toBe('data');
     expect(await saveMembers(at('zoo.cfg'))).toBe(at('zoo.cfg.dynamic.2a'));

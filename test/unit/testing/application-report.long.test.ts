@@ -102,7 +102,7 @@ test('the long faults of a fleet come at every moment, and its pause never follo
 });
 
 test('a procedure that throws shows its line once for all seeds, and not in the trace', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const readOwner = (tx) => tx.getData('/owner').text();
   const stories = [];
@@ -139,7 +139,7 @@ test('a fault waits for the middle of a scheduled run', async () => {
 });
 
 test('a skipped fault, an unhandled NODE_STOPPED and a shutdown that times out are all reported', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const { printed } = await failureOf(
     async (sim) => {
@@ -161,13 +161,13 @@ test.for([
   [102, false, 0],
   [30_000, true, 0],
 ] as const)('faults of up to %i ms, with a lock: %s, cause %i warnings', async ([longest, holds, warnings]) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   await explore({
     seeds: 2,
     faults: { kinds: ['pause'], longest },
     setup: async (sim) => holds && new Lock(await sim.openSession(1), '/lock').acquire(),
-    scenario: (sim) => sim.advance(10),
+    scenario: (sim) => sim.advance(5000),
   });
   expect(warn.mock.calls.filter(([message]) => /outlast a session/.test(`${message}`))).toHaveLength(warnings);
 });

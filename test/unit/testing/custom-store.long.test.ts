@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { fileStorage, memoryStorage, type Storage } from 'zab-ensemble';
 import { createSimulation, type ExploreOptions, explore, type ProcessParts } from 'zab-ensemble/testing';
 import { seedCount } from '../../support/thorough.ts';
@@ -89,11 +89,10 @@ test('the report names the option if a store is left over from another run', asy
   expect(printed).toContain('Check simulation.storage');
 });
 
-test('a storage among the node options causes a warning', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  createSimulation({ seed: 1, ensemble: { storage: memoryStorage } }).close();
-  expect(warn.mock.calls.join()).toMatch(/option storage has no effect.*use the simulation's option storage/);
+test('a storage among the node options is refused', () => {
+  expect(() => createSimulation({ seed: 1, ensemble: { storage: memoryStorage } })).toThrow(
+    /option storage has no effect.*use the simulation's option storage/,
+  );
 });
 
 test('every store is closed at the end of a run', async () => {

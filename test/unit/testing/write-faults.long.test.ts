@@ -14,7 +14,7 @@ const brief: Scenario = async (sim) => {
 };
 
 function warnings() {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   return () => warn.mock.calls.map(([message]) => message);
 }
@@ -31,18 +31,35 @@ test.for([false, true])('faults hit a brief scenario, and are counted, with flee
   expect((await replay(results[0].seed, { ...options, faults: results[0].faults })).digest).toBe(results[0].digest);
 });
 
+const instant = { seeds: 2, scenario: (sim) => sim.advance(0.5) };
+
 test.for([
-  [{}, [/no fault in 2 of 2 runs, such as seed 1/]],
-  [{ faults: [{ at: 5000, kind: 'crash', servers: [1] }] }, [/no fault in 2 of 2 runs/]],
-  [{ faults: [{ at: 0, kind: 'crash', servers: [-1] }] }, [/no fault in 2 of 2 runs/]],
-  [{ seeds: 0 }, [/no seeds/]],
-  [{ faults: false }, []],
-  [{ faults: [] }, []],
-  [{ faults: { density: 0 } }, []],
-])('an exploration without a fault warns unless it wants none: %j', async ([options, expected]) => {
+  [{}, 'no fault in any run'],
+  [{ faults: [{ at: 5000, kind: 'crash', servers: [1] }] }, 'no fault in any run'],
+  [{ faults: [{ at: 0, kind: 'crash', servers: [-1] }] }, 'no fault in any run'],
+  [{ seeds: 0, faults: false }, 'a count from 1'],
+  [{ seeds: [], faults: false }, 'no seeds'],
+  [{ seeds: [].values(), faults: false }, 'no seeds'],
+])('an exploration that has tested nothing fails: %j', async ([options, text]) => {
+  await expect(explore({ ...instant, ...options })).rejects.toMatchObject({
+    code: 'BAD_OPTIONS',
+    message: expect.stringContaining(text),
+  });
+});
+
+test.for([{ faults: false }, { faults: [] }, { faults: { density: 0 } }])(
+  'an exploration can want no fault: %j',
+  async (options) => {
+    const warned = warnings();
+    expect([(await explore({ ...instant, ...options })).injectedFaults, warned()]).toEqual([0, []]);
+  },
+);
+
+test('a run without a fault among others causes a warning', async () => {
   const warned = warnings();
-  const { injectedFaults } = await explore({ seeds: 2, scenario: (sim) => sim.advance(0.5), ...options });
-  expect([injectedFaults, warned()]).toEqual([0, expected.map((text) => expect.stringMatching(text))]);
+  const faults = [{ at: 5, kind: 'pause', servers: [1], ms: 1 }];
+  await explore({ seeds: 2, faults, scenario: (sim) => sim.advance(sim.seed === 1 ? 10 : 1) });
+  expect(warned()).toEqual([expect.stringContaining('no fault in 1 of 2 runs, such as seed 2')]);
 });
 
 test('a fault of a plan that no run has injected causes a warning', async () => {
@@ -54,15 +71,11 @@ test('a fault of a plan that no run has injected causes a warning', async () => 
   ]);
 });
 
-test('programs whose every call fails cause a warning, and a run without programs does not', async () => {
-  const warned = warnings();
+test('programs whose every call fails fail the exploration, and a run without programs does not', async () => {
   const options = { seeds: 1, duration: 2000, faults: { kinds: ['pause'] }, scenario: (sim) => sim.advance(2000) };
   await explore(options);
-  await explore({
-    ...options,
-    setup: async (sim) => sim.spawn(({ node }) => node.session.call('tpyo').catch(() => {})),
-  });
-  expect(warned()).toEqual([expect.stringContaining('no successful write')]);
+  const setup = async (sim) => sim.spawn(({ node }) => node.session.call('tpyo').catch(() => {}));
+  await expect(explore({ ...options, setup })).rejects.toThrow('no successful write');
 });
 
 /** Makes three writes once, with the fault at the second. Resolves to what the writer saw and what the tree has. */

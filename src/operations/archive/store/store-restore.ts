@@ -1,6 +1,5 @@
 import type Long from 'long';
 import { compareZxid } from '../../../base/model/zxid.ts';
-import type { Warn } from '../../../base/validation/rules.ts';
 import { type Steps, step } from '../../../io/storage/steps.ts';
 import type { ZnodeTree } from '../../../tree/tree.ts';
 import { backupIn, type ReadState } from '../backup.ts';
@@ -38,7 +37,7 @@ export class StoreRestore {
     private readonly store: StoreClient,
     private readonly plan: RestorePlan,
     private readonly options: ArchiveOptions,
-    private readonly alarm: Warn,
+    private readonly alarm: (text: string) => void,
   ) {
     this.#prefixes = new PrefixCheck(store, plan.fleet);
     this.#catalogue = new StoreCatalogue(store, plan.fleet);

@@ -5,7 +5,7 @@ import { ZabError } from '../../../base/model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../../../base/model/records.ts';
 import { LongMap } from '../../../base/util/long-map.ts';
 import type { MemoryAccount } from '../../../base/util/memory-account.ts';
-import { checkedCopy, type Warn } from '../../../base/validation/rules.ts';
+import { checkedCopy } from '../../../base/validation/rules.ts';
 import type { Access } from '../../../client/session/access.ts';
 import { checkedTimeout } from '../../../client/session/arguments.ts';
 import type { Audit } from '../../../client/session/audit.ts';
@@ -14,7 +14,6 @@ import { abortError, notServing, overloaded, stoppedError } from '../../../clien
 import { checkedDefaultAcl } from '../../../client/session/default-acl.ts';
 import { Drain } from '../../../client/session/drain.ts';
 import type { ListenerErrors } from '../../../client/session/listeners.ts';
-import { warnerOf } from '../../../client/session/logging.ts';
 import { ReadyCalls } from '../../../client/session/ready.ts';
 import { checkedSession } from '../../../client/session/saved-session.ts';
 import { isSessionPassword } from '../../../client/session/session-id.ts';
@@ -92,7 +91,6 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly explainQuota: SessionHost['explainQuota'];
   stopped: { readonly cause: Error | null } | null = null;
   readonly #options: ResolvedOptions;
-  readonly #warn: Warn;
   readonly #host: HolderHost;
   readonly #onState: (sessionId: Long, state: SessionState) => void;
   readonly #sessions = new LongMap<LocalSession>();
@@ -114,7 +112,6 @@ export class Sessions implements SessionHost, SessionHolder {
     onState: (sessionId: Long, state: SessionState) => void,
   ) {
     this.#options = options;
-    this.#warn = warnerOf({ logger: options.applicationLogger });
     this.#host = host;
     this.control = host.control;
     this.clock = options.clock;
@@ -171,7 +168,7 @@ export class Sessions implements SessionHost, SessionHolder {
   // ---- opening ----
 
   open(options: SessionOptions | undefined): Promise<LocalSession> {
-    checkedCopy(options ?? {}, SESSION_RULES, this.#warn);
+    checkedCopy(options ?? {}, SESSION_RULES);
     const signal = options?.signal;
     // This error ends a kept session, which would otherwise retry for ever.
     if (this.stopped?.cause === null && this.drain.signal.aborted) return Promise.reject(this.drain.signal.reason);

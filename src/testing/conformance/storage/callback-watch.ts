@@ -1,5 +1,5 @@
+import { defaultLogger } from '../../../client/session/logging.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
-import { warnOnce } from '../../warn-once.ts';
 
 /** A store that calls no callback for this many ms fails its test. */
 const TIMEOUT = 30_000;
@@ -57,7 +57,7 @@ export class CallbackWatch {
     if (oldest === undefined) return;
     const problem = `${oldest.method} ${oldest.returnedPromise ? 'returned a promise and ' : ''}has not called its callback`;
     this.#timer = this.#clock.setTimer(WARN_AFTER, () => {
-      warnOnce(`storageConformance is still waiting: ${problem}`);
+      defaultLogger('warn', `storageConformance is still waiting: ${problem}`);
       this.#timer = this.#clock.setTimer(TIMEOUT - WARN_AFTER, () =>
         this.report(new Error(`${problem} within ${TIMEOUT} ms`)),
       );

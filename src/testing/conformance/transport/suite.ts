@@ -1,3 +1,4 @@
+import { checkNames } from '../../../base/validation/rules.ts';
 import { type ConformanceCase, conformanceCase } from '../conformance.ts';
 import { type TransportAbilities, TransportBench, type TransportCases, type TransportHarness } from './bench.ts';
 import { BREAK_CASES } from './break-cases.ts';
@@ -34,6 +35,7 @@ export function transportConformance(
   make: () => Promise<TransportHarness>,
   abilities: TransportAbilities = {},
 ): readonly ConformanceCase[] {
+  checkNames(abilities, ['cuts', 'stalls']);
   return Object.entries(CASES).map(([name, test]) =>
     conformanceCase(name, async () => {
       const harness = await make();

@@ -65,7 +65,7 @@ describe('a log write that is chained with the watermark', () => {
 });
 
 describe.each([
-  ['with', threadedFileSystem, [[expect.stringContaining('cannot start the thread for log writes'), 'ZabWarning']]],
+  ['with', threadedFileSystem, [[expect.stringContaining('cannot start the thread for log writes')]]],
   ['without', nodeFileSystem, []],
 ])('the write thread, %s a replica thread', (_, fileSystem, warnings) => {
   const text = (value: string, position = 0): FileWrite => ({
@@ -109,7 +109,7 @@ describe.each([
 
   test('is not used if it cannot start, and warns only a program that asked for threads', async () => {
     const { log, mark, close } = await files();
-    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const warn = vi.spyOn(console, 'error').mockReturnValue();
     const allocate = vi.spyOn(globalThis, 'SharedArrayBuffer').mockThrow(new Error('denied'));
     onTestFinished(() => void vi.restoreAllMocks());
     for (let i = 0; i < 1000; i++) expect(mark.chainAfter!(log, 1)).toBeUndefined();

@@ -119,10 +119,10 @@ test('servers can trust an intermediate CA or single certificates, and names are
 });
 
 test('a server that would dial with the public CAs warns', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
   tcpTransport({ quorumTls: { ...good, clientAuth: 'none' } });
   tcpTransport({ quorumTls: { ...good, clientAuth: 'none', ca: undefined } });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('public CAs'), 'ZabWarning']]);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('public CAs')]]);
   warn.mockRestore();
 });
 

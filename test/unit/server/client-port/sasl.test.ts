@@ -7,7 +7,7 @@ import { JuteReader } from '../../../../src/io/wire/jute.ts';
 import type { RawClient, RawReply } from '../../../compatibility/interop/raw.ts';
 import { PortRig } from './rig.ts';
 
-const users = { alice: 'secret', Jörg: 'schön', constructor: '' };
+const users = { alice: 'secret', Jörg: 'schön', constructor: 'own' };
 let rig: PortRig;
 let lenient: PortRig;
 beforeAll(async () => {

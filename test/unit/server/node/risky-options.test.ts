@@ -1,21 +1,7 @@
-import { afterEach, expect, test, vi } from 'vitest';
-import { READ_ACL } from '../../../../src/index.ts';
+import { afterEach, expect, test } from 'vitest';
 import { startServer, stopServers } from '../../operations/admin/http.ts';
 
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await stopServers();
-});
-
-test('an empty password and a misspelt acl cause a warning', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const { node, log } = await startServer({ saslUsers: { alice: '', bob: 'secret' } });
-  const session = await node.openSession();
-  await session.create('/a', '', { acl: READ_ACL });
-  await expect(session.create('/b', '', { acls: READ_ACL } as never)).rejects.toThrow('closest match is acl');
-  expect(log).toContainEqual(expect.stringMatching(/^warn .*"alice" is empty/));
-  expect(warn).not.toHaveBeenCalled();
-});
+afterEach(stopServers);
 
 test.each([
   [{ admin: { allowedHosts: ['zk.example:8080'] } }, 'admin.allowedHosts[0]'],
@@ -24,6 +10,8 @@ test.each([
   [{ admin: { snapshot: 'false' } }, 'admin.snapshot'],
   [{ enforceAuthSchemes: ['x509', 'SASL'] }, 'not "SASL"'],
   [{ superUsers: [{ scheme: 'digest', id: 'a:b' }] }, 'not "digest"'],
+  [{ saslUsers: { bob: 'secret', alice: '' } }, 'not empty, unlike "alice"'],
+  [{ quorumSasl: { username: 'a', password: 'b', users: { c: '' } } }, 'not empty, unlike "c"'],
   [{ procedureReads: 'own' }, 'procedureReads'],
 ])('%j is refused', async (options, text) => {
   await expect(startServer(options as never)).rejects.toThrow(text);

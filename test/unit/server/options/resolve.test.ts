@@ -6,6 +6,7 @@ import { ZXID_NONE } from '../../../../src/base/model/zxid.ts';
 import { MemoryAccount } from '../../../../src/base/util/memory-account.ts';
 import { digestId } from '../../../../src/nodejs/digest.ts';
 import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
+import { planPortableNode } from '../../../../src/server/options/plan.ts';
 import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { nodeOptions } from '../node/fake-replica.ts';
 
@@ -165,13 +166,13 @@ test.each<[string, Partial<Record<keyof PortableNodeOptions, unknown>>]>([
   ['fourLetterWords: must be a list of four-letter words', { fourLetterWords: '*' }],
   ['environment: must be a function, not a list', { environment: [] }],
   ['readOnlyMode: must be true or false', { readOnlyMode: 1 }],
-  ['procedures: must be an object of functions, not a list', { procedures: [] }],
+  ['procedures: must be an object, not a list', { procedures: [] }],
   ['procedures: names must have 1 to 100 letters, digits, _, - or ., not "a b"', { procedures: { 'a b': () => {} } }],
   ['procedures.take: must be a function, not "take"', { procedures: { take: 'take' } }],
 ])('%s', (message, more) => {
   const error = (() => {
     try {
-      resolveOptions(nodeOptions(more as Partial<PortableNodeOptions>));
+      planPortableNode(nodeOptions(more as Partial<PortableNodeOptions>));
     } catch (e) {
       return e;
     }

@@ -12,6 +12,7 @@ import {
   type Storage,
   systemClock,
 } from '../../../../src/index.ts';
+import { nodeFileSystem } from '../../../../src/nodejs/disk/file-system.ts';
 import { withSecrets } from '../../../../src/seams/secret-sockets.ts';
 import { SeamGuard } from '../../../../src/server/options/seam-guard.ts';
 import { customFileSystem, customSockets, customStorage } from '../../../../src/server/options/seams.ts';
@@ -28,10 +29,10 @@ const clock = systemClock();
 const member = { id: 1, servers: [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }] };
 
 let warnings: string[];
-const warn = (message: unknown): void => void warnings.push(String(message));
+const warn = (_level: string, message: unknown): void => void warnings.push(String(message));
 beforeEach(() => {
   warnings = [];
-  vi.spyOn(process, 'emitWarning').mockImplementation(warn);
+  vi.spyOn(console, 'error').mockImplementation((line) => warn('warn', line));
 });
 afterEach(() => void vi.restoreAllMocks());
 
@@ -130,6 +131,13 @@ describe('a storage', () => {
     expect(warnings).toEqual([expect.stringContaining('storage.close returned a promise')]);
   });
 
+  test("reports its mistakes to the node's logger", async () => {
+    const logger = vi.fn();
+    await write({ storage: changed('close', () => async () => {}), logger });
+    expect(logger.mock.calls.join('\n')).toMatch(/^warn,storage.close returned a promise/m);
+    expect(warnings).toEqual([]);
+  });
+
   test('of this library gets no guard', () => {
     for (const storage of [memoryStorage(), fileStorage({ dataDir: 'unopened' })])
       expect(customStorage(storage, 'storage', warn)).toBe(storage);
@@ -142,7 +150,7 @@ describe('a storage', () => {
 });
 
 test('an open that stays pending in real time causes a warning, and does not hold the process', async () => {
-  const calls = { open: { done: 1, bringsClock: true, overdueAfter: 1 } };
+  const calls = { open: { done: 1, bringsNode: true, overdueAfter: 1 } };
   const call = (name: string, own: object, open: Method): unknown =>
     new SeamGuard('BAD_OPTIONS', warn).view({ open }, name, calls).open({ clock: own }, () => {});
   call('answered', clock, (_, done) => done());
@@ -167,6 +175,7 @@ test.each<[string, object]>([
   ['clock.wall: must return a number of ms, not undefined', { clock: { ...clock, wall() {} } }],
   ['clock.setTimer: must take (ms, fn)', { clock: { ...clock, setTimer: setTimeout } }],
   ['but it lacks recover, append, truncate', { storage: { open() {} } }],
+  ['but it lacks purge', { storage: changed('purge', () => undefined as never) }],
   ['not a function: if it creates one', { storage: memoryStorage }],
   ['not a promise', { storage: Promise.resolve() }],
   ['pass network.transport()', { transport: new MemoryNetwork(clock) }],
@@ -184,13 +193,11 @@ test('sockets are guarded, also with a secret', async () => {
     );
 });
 
-test('a file system keeps its error codes, and its missing methods are named', async () => {
-  const fs = customFileSystem({ open() {}, readdir: () => Promise.reject({ code: 'ENOENT' }) }, 'fs', warn);
-  expect(warnings).toEqual([expect.stringContaining('option fs lacks stat, rename')]);
+test('a file system keeps its error codes, and is refused if it lacks a method', async () => {
+  const part = { open() {}, readdir: () => Promise.reject({ code: 'ENOENT' }) };
+  expect(() => customFileSystem(part, 'fs')).toThrow('but it lacks stat, rename');
+  const fs = customFileSystem({ ...nodeFileSystem(), ...part }, 'fs');
   expect(await new Promise((done) => fs.readdir('/', done))).toMatchObject(failure('ENOENT', 'fs.readdir'));
-  expect(await new Promise((done) => fs.stat('/', done))).toMatchObject(
-    failure('STORAGE_FAILED', 'fs.stat is missing'),
-  );
 });
 
 describe('a directory beside storage', () => {
@@ -226,10 +233,10 @@ describe('a directory beside storage', () => {
   });
 
   test('does not make dataLogDir or fileMode effective', async () => {
-    await write({ dataDir: temporaryDirectory('seams'), dataLogDir: temporaryDirectory('log'), fileMode: 0o640 });
-    expect(warnings).toEqual(
-      ['fileMode', 'dataLogDir'].map((name) => expect.stringContaining(`${name} has no effect`)),
-    );
+    const dataDir = temporaryDirectory('seams');
+    await expect(write({ dataDir, fileMode: 0o640 })).rejects.toThrow('option fileMode has no effect');
+    await write({ dataDir, dataLogDir: temporaryDirectory('log') });
+    expect(warnings).toEqual([expect.stringContaining('dataLogDir has no effect')]);
   });
 });
 
@@ -253,12 +260,14 @@ describe('a test ensemble', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('says which node options it cannot use', async () => {
-    const unusable = { clientPort: 1, dataDir: 'unused', thread: true, storage: memoryStorage() };
-    await (await createTestEnsemble({ size: 1, ...(unusable as object) })).close();
-    expect(warnings).toEqual(
-      Object.keys(unusable).map((name) => expect.stringContaining(`${name} has no effect in createTestEnsemble`)),
-    );
+  test.each([
+    [{ clientPort: 1 }, 'clientPort has no effect in createTestEnsemble: use clientPorts'],
+    [{ dataDir: 'unused' }, 'dataDir has no effect in createTestEnsemble'],
+    [{ thread: true }, 'thread has no effect in createTestEnsemble'],
+    [{ storage: memoryStorage() }, 'storage: must be a function that creates one for each node'],
+    [{ clock: systemClock }, 'clock: must be an object'],
+  ])('refuses a node option that it cannot use (%#)', async (options, text) => {
+    await expect(createTestEnsemble(options as object)).rejects.toMatchObject(failure('BAD_OPTIONS', text));
   });
 
   test('explains transports that do not reach each other', async () => {

@@ -1,25 +1,31 @@
-import { writeFile } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { createSimulation } from 'zab-ensemble/testing';
+import { createSimulation, createTestEnsemble, explore, replay } from 'zab-ensemble/testing';
 import { freePorts, loopbackServers } from '../../../../examples/support/ports.ts';
 import { renewable, string } from '../../../../src/base/validation/rules.ts';
 import {
+  backup,
   configFromZooCfg,
   connect,
   createEnsembleNode,
   createNode,
   type EnsembleNode,
   fileStorage,
+  history,
   Long,
+  lineLogger,
   MemoryNetwork,
   memoryStorage,
   nodeSockets,
+  openAt,
+  restore,
   systemClock,
   systemRandom,
   tcpTransport,
 } from '../../../../src/index.ts';
+import { nodeFileSystem } from '../../../../src/nodejs/disk/file-system.ts';
 import { reconfigureWithRetry } from '../../../../src/server/node/reconfiguration.ts';
 import {
   CONNECT_RULES,
@@ -43,6 +49,7 @@ type Options = Record<string, unknown>;
 const authority = new Authority('authority');
 const tls = { ...authority.sign(), ca: authority.cert };
 const login = { username: 'server', password: 'password' };
+const SECRET = 'f3a9c1d07be2486591c0de77a4b35e18';
 const self = { host: '127.0.0.1', quorumPort: 1, electionPort: 2 };
 const server = { id: 1, ...self };
 const clock = systemClock();
@@ -68,6 +75,20 @@ const CALLS = {
   tcpTransport: (more: Options) => tcpTransport(more),
   nodeSockets: (more: Options) => nodeSockets(more),
   fileStorage: (more: Options) => fileStorage({ dataDir: folder, ...more }),
+  single: (more: Options) => createEnsembleNode({ dataDir: folder, ...more }),
+  openAt: (more: Options) => openAt(folder, { time: 0 }, more),
+  history: (more: Options) => history(folder, '/', more),
+  backup: (more: Options) => backup(folder, folder, more),
+  restore: (more: Options) => restore(folder, folder, more),
+  lineLogger: (more: Options) => lineLogger(more),
+  cut: (more: Options) => new MemoryNetwork(clock).cut(1, 2, more),
+  createTestEnsemble: (more: Options) => createTestEnsemble(more),
+  explore: (more: Options) => explore({ seeds: 1, scenario: async () => {}, ...more }),
+  replay: (more: Options) => replay(1, { scenario: async () => {}, ...more }),
+  crash(more: Options) {
+    using sim = createSimulation({ seed: 1 });
+    sim.crash(1, more);
+  },
   createSimulation: (more: Options) => createSimulation({ seed: 1, ensemble: more }),
 };
 type Call = keyof typeof CALLS;
@@ -79,7 +100,7 @@ const nodes: EnsembleNode[] = [];
 beforeEach(() => {
   folder = temporaryDirectory('options');
   warnings = [];
-  vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)));
+  vi.spyOn(console, 'error').mockImplementation((message) => void warnings.push(String(message)));
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -87,7 +108,10 @@ afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
 });
 
-const unknown = (name: string, match: string): string => `option ${name} is unknown; the closest match is ${match}`;
+const unknown = (name: string, match: string): object => ({
+  code: 'BAD_OPTIONS',
+  message: `option ${name} is unknown; the closest match is ${match}`,
+});
 
 describe('a misspelt option', () => {
   test.each<[Call, string, string, Options]>([
@@ -141,70 +165,74 @@ describe('a misspelt option', () => {
     ['nodeSockets', 'listenTLS', 'listenTls', { listenTLS: tls }],
     ['fileStorage', 'sync', 'fsync', { sync: true }],
     ['createSimulation', 'enforceQuotas', 'enforceQuota', { enforceQuotas: true }],
-  ])('of %s causes one warning: %s', async (name, option, match, options) => {
-    await call(name, options);
-    expect(warnings).toEqual([unknown(option, match)]);
+    ['fleet', 'backup', 'backups', { backup: { to: '/backups' } }],
+    ['fleet', 'ensembleID', 'ensembleId', { ensembleID: '0123456789abcdef' }],
+    ['single', 'discovery', 'discover', { discovery: 'shop' }],
+    ['single', 'datadir', 'dataDir', { dataDir: undefined, datadir: '/data' }],
+    ['openAt', 'datalogDir', 'dataLogDir', { datalogDir: '/log' }],
+    ['history', 'recursiv', 'recursive', { recursiv: true }],
+    ['backup', 'moments', 'moment', { moments: {} }],
+    ['restore', 'filemode', 'fileMode', { filemode: 0o640 }],
+    ['lineLogger', 'levels', 'level', { levels: 'warn' }],
+    ['cut', 'oneway', 'oneWay', { oneway: true }],
+    ['createTestEnsemble', 'fleet.voter', 'fleet.voters', { fleet: { voter: 5 } }],
+    ['explore', 'fault', 'faults', { fault: false }],
+    ['explore', 'faults.kind', 'faults.kinds', { faults: { kind: ['pause'] } }],
+    ['explore', 'faults[].writes', 'faults[].write', { faults: [{ at: 0, kind: 'pause', servers: [1], writes: 2 }] }],
+    ['replay', 'fault', 'faults', { fault: false }],
+    ['crash', 'powr', 'power', { powr: true }],
+  ])('of %s is refused: %s', async (name, option, match, options) => {
+    await expect(call(name, options)).rejects.toMatchObject(unknown(option, match));
+    expect(await readdir(folder)).toEqual([]);
   });
 });
 
 describe('an unknown option', () => {
   test.each(['database', 'retries', 'passports'])('gets no suggestion if none is close: %s', async (name) => {
-    await call('createEnsembleNode', { [name]: 1 });
-    expect(warnings).toEqual([`option ${name} is unknown`]);
+    await expect(call('createEnsembleNode', { [name]: 1 })).rejects.toThrow(new RegExp(`^option ${name} is unknown$`));
   });
 
   test('may have the name of a property that every object has', async () => {
-    await call('createEnsembleNode', { toString: 1 });
-    expect(warnings).toEqual([expect.stringMatching(/^option toString is unknown/)]);
+    await expect(call('createEnsembleNode', { toString: 1 })).rejects.toThrow('option toString is unknown');
   });
 
-  test('of openSession is reported once for each node', async () => {
+  test('of openSession opens no session', async () => {
     nodes.push(createEnsembleNode({ id: 1, servers: [server], standalone: true, storage: memoryStorage() }));
     await nodes[0].start();
-    for (let k = 0; k < 2; k++) await nodes[0].openSession({ timeOut: 5000 } as never);
-    expect(warnings).toEqual([unknown('timeOut', 'timeout')]);
+    await expect(nodes[0].openSession({ timeOut: 5000 } as never)).rejects.toMatchObject(unknown('timeOut', 'timeout'));
   });
 
-  test('is reported before the error that it causes', async () => {
-    await expect(call('createEnsembleNode', { dataDir: undefined, datadir: folder })).rejects.toThrow('option dataDir');
-    expect(warnings).toEqual([unknown('datadir', 'dataDir')]);
-  });
-
-  test('is reported once, only to the logger, through a join, a thread and its module', async () => {
-    const [first, { id: _, ...place }] = await loopbackServers(2);
-    nodes.push(
-      createEnsembleNode({ id: 1, servers: [first], reconfigEnabled: true, storage: memoryStorage(), quorumTls: tls }),
-    );
-    await nodes[0].start();
-    const quorumTls = { ...tls, crls: 'x' };
-    const module = join(folder, 'module.mjs');
-    const exported = { quorumTls, superdigest: 'x', audit: true, dataDir: undefined };
-    const lines = Object.entries(exported).map(([name, value]) => `export const ${name} = ${JSON.stringify(value)};`);
-    await writeFile(module, lines.join('\n'));
-    const logged: string[] = [];
-    const logger = (level: string, text: string) => level === 'warn' && text.startsWith('option') && logged.push(text);
-    const more = { quorumTls, quorumSASL: login, thread: { module }, logger };
-    nodes.push(
-      await within(
-        'it joins',
-        createEnsembleNode({ join: `127.0.0.1:${first.electionPort}`, self: place, dataDir: folder, ...more }),
-      ),
-    );
-    expect(logged).toEqual([
-      unknown('quorumSASL', 'quorumSasl'),
-      unknown('quorumTls.crls', 'quorumTls.crl'),
-      'option audit has no effect as an export of thread.module: pass it to createEnsembleNode',
-      unknown('superdigest', 'superDigest'),
-    ]);
-    expect(warnings).toEqual([]);
-  });
-
-  test("of TLS still reaches Node, and Node's own cause no warning", async () => {
+  test("of TLS is refused, but Node's settings of a secure context reach it", async () => {
     await call('nodeSockets', { listenTls: { ...tls, ecdhCurve: 'X25519', honorCipherOrder: true } });
-    expect(warnings).toEqual([]);
-    await expect(call('nodeSockets', { connectTls: { secureProtocol: 'none' } })).rejects.toThrow(
-      'secureProtocol cannot be used',
+    await expect(call('nodeSockets', { listenTls: { ...tls, ecdhCurve: 'none' } })).rejects.toThrow(/curve/i);
+    await expect(call('nodeSockets', { listenTls: { ...tls, requestCert: true } })).rejects.toThrow(
+      'option listenTls.requestCert is unknown',
     );
+  });
+});
+
+describe('the module of a thread', () => {
+  async function startWith(source: string, more: Options = {}): Promise<void> {
+    const module = join(folder, 'module.mjs');
+    await writeFile(module, source);
+    nodes.push(await within('it starts', CALLS.single({ thread: { module }, ...more })));
+  }
+
+  test.each([
+    ["export const superdigest = 'x';", 'the closest match is thread.module.superDigest'],
+    ['export const audit = true;', 'option audit has no effect as an export'],
+    ["export const secret = 'x';", 'option secret has no effect as an export'],
+    ['export default { procedures: {} };', 'must export each option by its name'],
+  ])('is refused for %s', async (source, text) => {
+    await expect(startWith(source)).rejects.toMatchObject(refusal(text));
+  });
+
+  test.each([
+    ["export const clientSecret = 'short';", {}],
+    ['export const clientPort = 0;', { clientSecret: 'short' }],
+  ])('causes one warning about a weak secret: %s', async (source, more) => {
+    await startWith(source, { clientHost: '127.0.0.1', clientPort: 0, ...more });
+    expect(warnings.filter((line) => line.includes('option clientSecret has fewer'))).toHaveLength(1);
   });
 });
 
@@ -358,11 +386,7 @@ describe('a value of a wrong type', () => {
   test('is refused each time that a function returns it, and an unchanged value is checked once', () => {
     const check = vi.fn(string);
     let value: unknown = 'first';
-    const checked = renewable(check)(
-      () => value,
-      'name',
-      () => {},
-    ) as () => unknown;
+    const checked = renewable(check)(() => value, 'name') as () => unknown;
     expect([checked(), checked(), check.mock.calls.length]).toEqual(['first', 'first', 1]);
     value = 5;
     for (let k = 0; k < 2; k++) expect(checked).toThrow('option name: must be a string, not a number');
@@ -382,6 +406,22 @@ describe('undefined', () => {
 
   test.each(NAMES)('is absent in every option of %s', async (name, options) => {
     await call(name, absent(['misspelt', ...options.filter((option) => !REQUIRED[name]?.includes(option))]));
+    expect(warnings).toEqual([]);
+  });
+
+  test.each<Call>(['single', 'createEnsembleNode', 'join'])('as discover is refused by %s', async (name) => {
+    await expect(call(name, { discover: undefined })).rejects.toMatchObject(
+      refusal('...(env.DISCOVER && { discover: env.DISCOVER })'),
+    );
+    expect(await readdir(folder)).toEqual([]);
+  });
+
+  test('as discover rejects the promise that a fleet would have returned', async () => {
+    await expect(CALLS.single({ discover: undefined })).rejects.toMatchObject(refusal('option discover'));
+  });
+
+  test('as a port allows its secret, because other instances can have the port', async () => {
+    for (const port of ['clientPort', 'admin']) await call('fleet', { clientSecret: SECRET, [port]: undefined });
     expect(warnings).toEqual([]);
   });
 
@@ -424,34 +464,55 @@ describe('undefined', () => {
   });
 });
 
-test.each<[Call, readonly string[], Options]>([
-  [
-    'createEnsembleNode',
-    ['quorumTls', 'portUnification', 'quorumSasl', 'listenHost'],
-    { transport, quorumTls: tls, portUnification: true, quorumSasl: login, listenHost: '::1' },
-  ],
-  [
-    'createEnsembleNode',
-    ['quorumTls', 'quorumSasl'],
-    { standalone: true, quorumTls: tls, quorumSasl: login, sslQuorum: false },
-  ],
-  ['join', ['reconfigEnabled'], { reconfigEnabled: false }],
-  ['connect', ['tls'], { tls, sockets: nodeSockets() }],
-  ['tcpTransport', ['quorumTls'], { quorumTls: tls, quorumSasl: login, sockets: nodeSockets() }],
-  ['nodeSockets', ['portUnification'], { portUnification: true }],
-])('%s warns of options without effect: %j', async (name, ineffective, options) => {
-  await call(name, options);
-  expect(warnings.map((text) => /^option (\w+) has no effect /.exec(text)?.[1])).toEqual(ineffective);
+test.each<[Call, string, Options]>([
+  ['createEnsembleNode', 'quorumTls has no effect with the option transport', { transport, quorumTls: tls }],
+  ['createEnsembleNode', 'listenHost has no effect with the option transport', { transport, listenHost: '::1' }],
+  ['createEnsembleNode', 'quorumSasl has no effect on a standalone', { standalone: true, quorumSasl: login }],
+  ['createEnsembleNode', 'leaderTimeout has no effect', { election: 'basic', leaderTimeout: 1000 }],
+  ['createEnsembleNode', 'discover: required with secret', { secret: SECRET }],
+  ['createEnsembleNode', 'signal has no effect without join', { signal }],
+  ['createEnsembleNode', 'self has no effect without join', { self }],
+  ['createNode', 'clientSecret has no effect without clientPort', { clientSecret: SECRET }],
+  ['single', 'quorumTls has no effect on a standalone', { quorumTls: tls }],
+  ['fleet', 'clientSecret has no effect without clientPort', { clientSecret: SECRET }],
+  ['fleet', 'reconfigEnabled: must be true', { reconfigEnabled: false }],
+  ['fleet', 'not a URL', { backups: { to: `s3://key:${SECRET}@bucket` } }],
+  ['join', 'reconfigEnabled: must be true', { reconfigEnabled: false }],
+  ['join', 'servers has no effect with join', { servers: [server] }],
+  ['join', 'discover: required with backups', { backups: { to: '/backups' } }],
+  ['connect', 'tls has no effect', { tls, sockets: nodeSockets() }],
+  ['tcpTransport', 'quorumTls has no effect', { quorumTls: tls, sockets: nodeSockets() }],
+  ['nodeSockets', 'portUnification has no effect', { portUnification: true }],
+  ['fileStorage', 'fileMode has no effect', { fs: nodeFileSystem(), fileMode: 0o640 }],
+  ['lineLogger', 'level: must be one of', { level: 'trace' }],
+  ['lineLogger', 'format: must be text or json', { format: 'JSON' }],
+])('%s refuses an option that can never work: %s', async (name, text, options) => {
+  const error = await call(name, options).catch((reason) => reason);
+  expect(error).toMatchObject(refusal(text));
+  expect(inspect(error)).not.toContain(SECRET);
+  expect(await readdir(folder)).toEqual([]);
 });
 
-test('a configuration file reports options without effect by itself', async () => {
+test('an option that is turned off needs no effect', async () => {
+  await call('createEnsembleNode', { standalone: true, sslQuorum: false, portUnification: false });
+});
+
+test.each([
+  ['sslQuorum=true', 'sslQuorum has no effect'],
+  ['colour=blue', 'colour is unknown'],
+  ['electionAlg=0\nleaderTimeout=1000', 'leaderTimeout has no effect'],
+  ['clientSecretFile=FOLDER/secret', 'clientSecretFile: no client can use it'],
+  ['java.security.auth.login.config=FOLDER/jaas', 'user "bob" cannot authenticate'],
+])('a configuration file with %j only warns', async (lines, text) => {
   const file = join(folder, 'zoo.cfg');
+  await writeFile(join(folder, 'secret'), SECRET);
   await writeFile(
-    file,
-    `dataDir=${folder}\nclientPort=2181\nautopurge.purgeInterval=1\nsslQuorum=true\nadmin.enableServer=true`,
+    join(folder, 'jaas'),
+    'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_alice="a" user_bob=""; };',
   );
+  await writeFile(file, `dataDir=FOLDER\nadmin.enableServer=false\n${lines}`.replaceAll('FOLDER', folder));
   const read = await configFromZooCfg(file);
   createEnsembleNode(read.options);
-  expect(read.warnings).toEqual(['sslQuorum has no effect: a standalone server has no port for other servers']);
+  expect(read.warnings).toContainEqual(expect.stringContaining(text));
   expect(warnings).toEqual([]);
 });

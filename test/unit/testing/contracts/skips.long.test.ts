@@ -39,15 +39,19 @@ it('node:test reports a skipped case with its reason', async () => {
   expect(output).toMatch(/# pass 1\n# fail 1\n/);
 });
 
-it('Jest prints a warning for a skipped case', async () => {
+it('Jest fails a case that it cannot skip', async () => {
   const output = await outputOf([
     '--experimental-vm-modules',
     installed('jest/bin/jest.js'),
     '--no-watchman',
     '--cacheDirectory=cache',
   ]);
-  expect(output).toContain('the conformance test "cannot run" was skipped: the harness has no lever');
-  expect(output).toContain('1 failed, 2 passed');
+  expect(output).toContain('the test cannot run: the harness has no lever. To skip such tests, call run({ skip');
+  expect(output).toContain('2 failed, 1 passed');
+});
+
+it('the transport suite refuses a misspelt ability', () => {
+  expect(() => transportConformance(vi.fn(), { cut: true } as never)).toThrow('the closest match is cuts');
 });
 
 it('a runner can pass its context as `this`', async () => {
