@@ -115,6 +115,9 @@ export interface TestEnsemble<Procedures = any> extends AsyncDisposable {
   /**
    * Aborts the recipes of in-process sessions as `EnsembleNode.shutdown` does and waits up to 250 ms for their jobs,
    * then stops all nodes and closes their ports. It does not close network clients. Further calls join the first one.
+   *
+   * It then rejects with the first error of a listener for which nothing listened to `listenerError`. Each such error is
+   * also an unhandled rejection.
    */
   close(): Promise<void>;
 }

@@ -4,6 +4,7 @@ import type { Session, SessionOptions } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { formatZxid, type LongInput } from '../../base/model/zxid.ts';
 import { clearTimeout, setTimeout } from '../../base/util/host-timers.ts';
+import { optionError } from '../../base/validation/values.ts';
 import { badArgument, checkedLong } from '../../client/session/arguments.ts';
 import type { MemoryNetwork } from '../../io/transport/memory.ts';
 import { voterIds } from '../../operations/fleet/policy.ts';
@@ -11,7 +12,7 @@ import type { TestEnsemble } from './api.ts';
 import { isAtRest } from './at-rest.ts';
 import type { MemoryFleet } from './fleet.ts';
 import { LOOPBACK, type LoopbackPort } from './loopback-port.ts';
-import type { Member } from './member.ts';
+import type { Member, MemberEvents } from './member.ts';
 
 /** How long `close` waits for the jobs of recipes to end, before and after it interrupts them, in ms. */
 const DRAIN_TIMEOUT = 250;
@@ -24,8 +25,7 @@ export interface EnsembleParts {
   readonly fleet: MemoryFleet | undefined;
   /** Empty without the option `clientPorts`. */
   readonly ports: readonly LoopbackPort[];
-  /** Creates the members, which call `changed` whenever their state changes. */
-  members(changed: () => void): Member[];
+  members(events: MemberEvents): Member[];
 }
 
 /** The implementation of {@link TestEnsemble}. */
@@ -39,10 +39,19 @@ export class MemoryEnsemble implements TestEnsemble {
   /** Whether nothing has changed since the ensemble last settled. */
   #isUnchanged = false;
   #closed: Promise<void> | null = null;
+  /** The unhandled errors of listeners. `close` rejects with the first, so that the right test fails. */
+  readonly #listenerErrors: unknown[] = [];
 
   constructor(parts: EnsembleParts) {
     this.#parts = parts;
-    this.#members = parts.members(() => this.#changed());
+    this.#members = parts.members({
+      changed: () => this.#changed(),
+      listenerFailed: (error) => {
+        this.#listenerErrors.push(error);
+        // A test runner reports this even if the test hangs, or never closes the ensemble.
+        void Promise.reject(error);
+      },
+    });
   }
 
   async start(): Promise<void> {
@@ -56,7 +65,7 @@ export class MemoryEnsemble implements TestEnsemble {
 
   get connectString(): string {
     const { ports } = this.#parts;
-    if (ports.length === 0) throw new ZabError('BAD_OPTIONS', 'option clientPorts: must be true for a connect string');
+    if (ports.length === 0) throw optionError('clientPorts', 'must be true for a connect string');
     return ports.map(({ number }) => `${LOOPBACK}:${number}`).join(',');
   }
 
@@ -122,9 +131,9 @@ export class MemoryEnsemble implements TestEnsemble {
     const member = this.#member(id);
     const { network } = this.#parts;
     if (network === undefined)
-      throw new ZabError(
-        'BAD_OPTIONS',
-        'option transport: isolate cannot cut a custom transport, so nothing was cut. Use stop, or createSimulation',
+      throw optionError(
+        'transport',
+        'isolate cannot cut a custom transport, so nothing was cut. Use stop, or createSimulation',
       );
     member.isIsolated = true;
     for (const other of this.#members) if (other !== member) network.cut(id, other.id);
@@ -150,6 +159,7 @@ export class MemoryEnsemble implements TestEnsemble {
       await this.#members.find(({ node }) => node.role === 'leading')?.stop();
       await Promise.all(this.#members.map((member) => member.stop()));
       await Promise.all(this.#parts.ports.map((port) => port.close()));
+      if (this.#listenerErrors.length > 0) throw this.#listenerErrors[0];
     });
     return this.#closed;
   }

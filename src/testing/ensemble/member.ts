@@ -3,15 +3,24 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { assembleNode } from '../../assembly/assemble.ts';
 import { Op } from '../../base/model/codes.ts';
-import { silent } from '../../client/session/listeners.ts';
+import { LISTENER_FAILED, silent } from '../../client/session/listeners.ts';
 import { loggerOf } from '../../client/session/logging.ts';
 import type { FleetHealth } from '../../operations/fleet/fleet-health.ts';
 import type { FleetLinks } from '../../operations/fleet/fleet-links.ts';
+import type { Logger } from '../../seams/logger.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
 import type { Service } from '../../server/node/service.ts';
 import { resolveOptions } from '../../server/options/resolve.ts';
 import type { Replica } from '../../server/replica/replica.ts';
 import type { MemoryFleet } from './fleet.ts';
+
+/** What a member tells its ensemble. */
+export interface MemberEvents {
+  /** The node's role or state has changed. */
+  changed(): void;
+  /** A listener of the application has failed, and nothing listens to `listenerError`. */
+  listenerFailed(error: unknown): void;
+}
 
 /** One server of a test ensemble, across its restarts. */
 export class Member {
@@ -20,19 +29,19 @@ export class Member {
   /** False as soon as the node begins to stop, whoever stops it. */
   isRunning = false;
   readonly #options: PortableNodeOptions;
-  readonly #changed: () => void;
+  readonly #events: MemberEvents;
   readonly #fleet: MemoryFleet | undefined;
   /** Every node so far, the current one last. Recipes can still be waiting on the sessions of a stopped one. */
   readonly #nodes: LocalNode[] = [];
   #replica!: Replica;
   #links: FleetLinks | undefined;
 
-  /** `changed` is called when the node's role or state has changed. Throws BAD_OPTIONS. */
-  constructor(options: PortableNodeOptions, changed: () => void, fleet?: MemoryFleet) {
+  /** Throws BAD_OPTIONS. */
+  constructor(options: PortableNodeOptions, events: MemberEvents, fleet?: MemoryFleet) {
     this.id = options.id;
     this.#options = fleet?.optionsOf(options) ?? options;
     this.#fleet = fleet;
-    this.#changed = changed;
+    this.#events = events;
     this.renew();
   }
 
@@ -45,19 +54,22 @@ export class Member {
     // A service, because a test might remove all listeners of the node.
     const observer: Service = {
       open: () => {},
-      changed: this.#changed,
+      changed: this.#events.changed,
       shutdownBegun: () => membership?.leave(),
       beforeStop: (signal, due) => membership?.handOver(signal, due),
       close: async () => {
         if (node === this.node) this.isRunning = false;
-        this.#changed();
+        this.#events.changed();
       },
     };
     // A test causes outages and failures on purpose, so they neither print anything nor end the process.
     const { logger } = this.#options;
     const quiet = resolveOptions({ ...this.#options, logger: logger ?? silent }, this.#fleet ? 'fleet' : 'member');
-    const options = { ...quiet, applicationLogger: loggerOf(logger) };
-    const { node, replica, guided } = assembleNode(options, { services: [observer] });
+    const applicationLogger: Logger = (...line) => {
+      loggerOf(logger)(...line);
+      if (line[1] === LISTENER_FAILED) this.#events.listenerFailed(line[2]?.error);
+    };
+    const { node, replica, guided } = assembleNode({ ...quiet, applicationLogger }, { services: [observer] });
     node.closed.catch(() => {});
     const membership = this.#fleet?.attach(this, { node, replica, guided });
     this.#links = guided;
