@@ -1,13 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { storageConformance } from '../../../../src/testing/conformance/storage/suite.ts';
-import { warnOnce } from '../../../../src/testing/warn-once.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
+import { printedLines } from '../../../support/printed.ts';
 import { LabDisk } from '../lab-disk.ts';
 import { BROKEN, FIELDS, first, znodes } from './broken-stores.ts';
 import { type Edit, editedHarness } from './edited-store.ts';
-
-vi.mock('../../../../src/testing/warn-once.ts');
 
 const contract = readFileSync(new URL('../../../../src/seams/storage.ts', import.meta.url), 'utf8').replace(
   /\n *\* /g,
@@ -49,8 +47,9 @@ describe('storageConformance', () => {
   });
 
   it('names a silent method in a warning too', async () => {
+    const printed = printedLines();
     await expect(run('an empty store', first('recover', 'return'))).rejects.toThrow('recover has not called');
-    expect(warnOnce).toHaveBeenCalledWith(expect.stringContaining('recover has not called'));
+    expect(printed).toContainEqual(expect.stringContaining('recover has not called'));
   });
 
   it.each<[string, Edit]>([
