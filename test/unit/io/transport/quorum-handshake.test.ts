@@ -173,11 +173,7 @@ test('a stalled SASL exchange times out without delaying other servers', async (
 test.each<[what: string, options: object, message: string]>([
   ['no password', { password: undefined }, 'quorumSasl.password: must be a non-empty string'],
   ['an empty name', { username: '' }, 'quorumSasl.username: must be a non-empty string'],
-  [
-    'a user without a password',
-    { users: { peer: 1 } },
-    'quorumSasl.users: must be an object of passwords by user name',
-  ],
+  ['a user without a password', { users: { peer: 1 } }, 'quorumSasl.users: must map user names to passwords'],
   [
     'only the server’s side',
     { learnerRequireSasl: false, serverRequireSasl: true },
