@@ -1,7 +1,7 @@
 import { onTestFinished, vi } from 'vitest';
 import { SLOW_MACHINE } from './slow-machine.ts';
 
-/** Collects what the default logger prints and the process warnings, from now until the end of the test. */
+/** Collects what the default logger prints, from now until the end of the test. */
 export function printedLines(onLine: () => void = () => {}): string[] {
   const lines: string[] = [];
   const collect = (line: unknown): void => {
@@ -9,9 +9,7 @@ export function printedLines(onLine: () => void = () => {}): string[] {
     lines.push(String(line));
     onLine();
   };
-  for (const spy of [vi.spyOn(console, 'error'), vi.spyOn(process, 'emitWarning')]) {
-    spy.mockImplementation(collect);
-    onTestFinished(() => spy.mockRestore());
-  }
+  const spy = vi.spyOn(console, 'error').mockImplementation(collect);
+  onTestFinished(() => spy.mockRestore());
   return lines;
 }

@@ -1,6 +1,5 @@
 import { aroundAll, aroundEach } from 'vitest';
 import { beginScope, currentScope, inScope } from './scope.ts';
-import './warnings.ts';
 
 /*
  * Vitest runs this module before it loads each test file, also in a shared worker. The file's scope owns what the top

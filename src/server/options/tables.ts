@@ -244,7 +244,7 @@ export const SESSION_RULES = {
   resume: checkedWithRange,
   defaultAcl: checkedWithRange,
   transparentFailover: orNull(boolean),
-  signal: checkedWithRange,
+  signal: orNull(withMethods('addEventListener')),
 } satisfies OptionRules<SessionOptions>;
 
 /** The options of a network session, whatever supplies its sockets. */

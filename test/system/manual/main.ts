@@ -11,12 +11,11 @@ const { section, ports, isFragment } = JSON.parse(process.argv.pop()!) as {
   isFragment: boolean;
 };
 
-process.on('warning', (warning) => {
-  if (warning.name === 'ZabWarning') throw warning;
-});
 const print = console.error;
-console.error = (...parts) =>
-  warningsIn(String(parts[0])).length > 0 ? process.emitWarning(parts[0], 'ZabWarning') : print(...parts);
+console.error = (...parts) => {
+  print(...parts);
+  if (warningsIn(String(parts[0])).length > 0) process.exit(1);
+};
 
 if (isFragment) {
   const node = await startServer(ports);

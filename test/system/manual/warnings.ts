@@ -1,7 +1,7 @@
 import { SLOW_MACHINE } from '../../support/slow-machine.ts';
 
 /** A warning without a logger, and with a logger one about an option. */
-const WARNING = /ZabWarning|^zab-ensemble (?:warn|error): |(?:WARN {2}|"message":")option /;
+const WARNING = /^zab-ensemble (?:warn|error): |(?:WARN {2}|"message":")option /;
 /** The examples cut networks and end servers on purpose. */
 const LOST_PEER = /stopped (?:following|leading)|has announced no shutdown/;
 
