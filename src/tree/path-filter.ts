@@ -1,5 +1,5 @@
 import { Op } from '../base/model/codes.ts';
-import { octetsFromText, octetsToBytes } from '../base/util/bytes.ts';
+import { octetsFromText, octetsToBytes, readInt } from '../base/util/bytes.ts';
 import { inner } from './paths.ts';
 
 /**
@@ -32,10 +32,10 @@ export class PathFilter {
 
   /** Whether an encoded transaction is worth decoding. Most are not, and this takes a tenth of the time. */
   mayConcern(txn: Uint8Array): boolean {
-    const type = int(txn, TYPE_AT);
+    const type = readInt(txn, TYPE_AT);
     if (type === Op.createSession || type === Op.error) return false;
     if (type === Op.closeSession) return true;
-    if (type !== Op.multi) return this.#beginsAt(txn, PATH_AT, PATH_AT + int(txn, LENGTH_AT));
+    if (type !== Op.multi) return this.#beginsAt(txn, PATH_AT, PATH_AT + readInt(txn, LENGTH_AT));
     for (let at = txn.indexOf(SLASH, PATH_AT); at >= 0; at = txn.indexOf(SLASH, at + 1)) {
       if (this.#beginsAt(txn, at, txn.length)) return true;
     }
@@ -50,5 +50,3 @@ export class PathFilter {
     return true;
   }
 }
-
-const int = (b: Uint8Array, at: number): number => (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];

@@ -1,4 +1,4 @@
-import { allocBytes, asBytes } from '../../base/util/bytes.ts';
+import { allocBytes, asBytes, readInt } from '../../base/util/bytes.ts';
 
 /** The initial capacity for an incomplete frame, in bytes. */
 const FIRST_BYTES = 1024;
@@ -67,9 +67,7 @@ export class FrameInput {
 
   /** The int32 at `offset`; four bytes must be available there. */
   peekInt(offset: number): number {
-    const b = this.buf;
-    const at = this.pos + offset;
-    return (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
+    return readInt(this.buf, this.pos + offset);
   }
 
   /** Drops the next `n` bytes, including those that have not arrived yet. */

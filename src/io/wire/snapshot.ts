@@ -269,12 +269,5 @@ function writeSeal(w: JuteWriter, sum: number): void {
 
 function join(...pieces: Uint8Array[]): Uint8Array {
   const filled = pieces.filter(({ length }) => length > 0);
-  if (filled.length < 2) return filled[0] ?? allocBytes(0);
-  const all = allocBytes(filled.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const piece of filled) {
-    all.set(piece, at);
-    at += piece.length;
-  }
-  return all;
+  return filled.length === 1 ? filled[0] : Buffer.concat(filled);
 }

@@ -1,6 +1,6 @@
 import type Long from 'long';
 import { makeZxid } from '../../base/model/zxid.ts';
-import { allocBytes, asBytes } from '../../base/util/bytes.ts';
+import { asBytes, readInt } from '../../base/util/bytes.ts';
 import { adler32 } from './adler32.ts';
 import type { JuteWriter } from './jute.ts';
 
@@ -51,22 +51,21 @@ export function appendRecord(w: JuteWriter, payload: Uint8Array): void {
 }
 
 /** The zxid that a payload of at least 32 bytes carries. */
-export const payloadZxid = (payload: Uint8Array): Long => makeZxid(int(payload, ZXID_AT), int(payload, ZXID_AT + 4));
+export const payloadZxid = (payload: Uint8Array): Long =>
+  makeZxid(readInt(payload, ZXID_AT), readInt(payload, ZXID_AT + 4));
 
 /** The time that a payload carries: the leader's wall clock, ms since 1970. */
 export const payloadTime = (payload: Uint8Array): number =>
-  int(payload, TIME_AT) * 0x100000000 + (int(payload, TIME_AT + 4) >>> 0);
+  readInt(payload, TIME_AT) * 0x100000000 + (readInt(payload, TIME_AT + 4) >>> 0);
 
 /**
  * Whether `payload` can be a log record of `zxid`: long enough for a TxnHeader, and that header
  * names the zxid.
  */
 export const payloadIsOf = (payload: Uint8Array, zxid: Long): boolean =>
-  payload.length >= MIN_PAYLOAD && int(payload, ZXID_AT) === zxid.high && int(payload, ZXID_AT + 4) === zxid.low;
-
-function int(b: Uint8Array, at: number): number {
-  return (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
-}
+  payload.length >= MIN_PAYLOAD &&
+  readInt(payload, ZXID_AT) === zxid.high &&
+  readInt(payload, ZXID_AT + 4) === zxid.low;
 
 /**
  * Receives one intact record: `payload` is a view that keeps its chunk alive, and `offset` is where the record starts
@@ -160,15 +159,7 @@ export class LogReader {
 
   #join(): Uint8Array {
     const parts = this.#parts;
-    let bytes = parts[0] ?? allocBytes(0);
-    if (parts.length > 1) {
-      bytes = allocBytes(this.#held);
-      let at = 0;
-      for (const part of parts) {
-        bytes.set(part, at);
-        at += part.length;
-      }
-    }
+    const bytes = parts.length === 1 ? parts[0] : Buffer.concat(parts);
     this.#parts = [];
     this.#held = 0;
     return bytes;
@@ -183,7 +174,7 @@ export class LogReader {
         this.#need = 12;
         break;
       }
-      const length = int(bytes, at + 8);
+      const length = readInt(bytes, at + 8);
       if (length < MIN_PAYLOAD || length > MAX_PAYLOAD)
         return this.#suspect(bytes, at, lengthReason(bytes, at, length));
       const end = at + length + RECORD_OVERHEAD;
@@ -275,9 +266,9 @@ export class LogReader {
  * in its file, and only zeros follow it.
  */
 function whyNotTorn(b: Uint8Array, offset: number): string {
-  const length = int(b, 8);
+  const length = readInt(b, 8);
   // Lost bytes are zeros, so they cannot increase a number.
-  if (int(b, 0) !== 0 || length < 0 || length > MAX_PAYLOAD) return 'its header is invalid';
+  if (readInt(b, 0) !== 0 || length < 0 || length > MAX_PAYLOAD) return 'its header is invalid';
   // Zeros in a value look like a lost sector, so this check must come before those for one.
   const flipped = flippedBytes(b).find((at) => !mayBeLost(b, offset, at));
   if (flipped !== undefined) return `one flipped bit at offset ${offset + flipped} explains it`;
@@ -297,14 +288,14 @@ function mayBeLost(b: Uint8Array, offset: number, at: number): boolean {
 /** The bytes of length, checksum and payload in which one flipped bit would make the first record intact. */
 function flippedBytes(b: Uint8Array): number[] {
   const found: number[] = [];
-  const length = int(b, 8);
+  const length = readInt(b, 8);
   const fits = (size: number): boolean => size >= MIN_PAYLOAD && b[12 + size] === END_OF_RECORD;
   for (let bit = 0; bit < 31; bit++) {
     const other = length ^ (1 << bit);
     if (fits(other) && recordReason(b, 0, other) === '') found.push(11 - (bit >> 3));
   }
   if (!fits(length)) return found;
-  const [stored, actual] = [int(b, 4), adler32(b, 12, 12 + length)];
+  const [stored, actual] = [readInt(b, 4), adler32(b, 12, 12 + length)];
   const differing = stored ^ actual;
   if ((differing & (differing - 1)) === 0) found.push(4 + (Math.clz32(differing) >> 3));
   // Adding d to the n-th byte from the end adds d to the lower half of an Adler-32, and n * d to the upper half.
@@ -327,11 +318,11 @@ function zxidsIn(b: Uint8Array, offset: number, end: number, intact: number): Lo
   const first = isReadable ? 0 : intact;
   if (first < 0) return undefined;
   let last = first;
-  for (let at = intact; at >= 0; at = findIntact(b, at + int(b, at + 8) + RECORD_OVERHEAD, end)) last = at;
+  for (let at = intact; at >= 0; at = findIntact(b, at + readInt(b, at + 8) + RECORD_OVERHEAD, end)) last = at;
   return [payloadZxid(b.subarray(first + 12)), payloadZxid(b.subarray(last + 12))];
 }
 
-const isHeader = (b: Uint8Array): boolean => int(b, 0) === LOG_MAGIC && int(b, 4) === LOG_VERSION;
+const isHeader = (b: Uint8Array): boolean => readInt(b, 0) === LOG_MAGIC && readInt(b, 4) === LOG_VERSION;
 
 /** Whether `b` could be a partly written header. */
 function isTornHeader(b: Uint8Array): boolean {
@@ -343,7 +334,7 @@ function isTornHeader(b: Uint8Array): boolean {
 }
 
 function lengthReason(b: Uint8Array, at: number, length: number): string {
-  const empty = length === 0 && int(b, at) === 0 && int(b, at + 4) === 0;
+  const empty = length === 0 && readInt(b, at) === 0 && readInt(b, at + 4) === 0;
   return empty ? 'an empty record' : `a record of ${length} bytes`;
 }
 
@@ -351,7 +342,7 @@ function lengthReason(b: Uint8Array, at: number, length: number): string {
 function recordReason(b: Uint8Array, at: number, length: number): string {
   const end = at + 12 + length;
   if (b[end] !== END_OF_RECORD) return 'a missing end-of-record marker';
-  if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a checksum mismatch';
+  if (readInt(b, at) !== 0 || readInt(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a checksum mismatch';
   return '';
 }
 
@@ -360,7 +351,7 @@ function findIntact(view: Uint8Array, from: number, end: number): number {
   const b = asBytes(view);
   for (let at = from; at + MIN_PAYLOAD + RECORD_OVERHEAD <= end; at++) {
     if (b[at] !== 0 || b[at + 1] !== 0 || b[at + 2] !== 0 || b[at + 3] !== 0) continue;
-    const length = int(b, at + 8);
+    const length = readInt(b, at + 8);
     if (length < MIN_PAYLOAD || length > end - at - RECORD_OVERHEAD) continue;
     if (recordReason(b, at, length) === '') return at;
   }
