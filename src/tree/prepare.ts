@@ -1,22 +1,23 @@
 import type Long from 'long';
-import { CreateFlag, Err, isSequential, Op, Perms } from '../base/model/codes.ts';
-import type {
-  CloseSessionTxn,
-  CreateRequest,
-  CreateTxn,
-  DeleteContainerRequest,
-  DeleteRequest,
-  ErrorTxn,
-  Id,
-  LeaderRequest,
-  MultiOp,
-  MultiRequest,
-  ReconfigRequest,
-  SetAclRequest,
-  SetDataRequest,
-  SetDataTxn,
-  Txn,
-  TxnBody,
+import { CreateFlag, Err, isSequential, isTtlFlag, Op, Perms } from '../base/model/codes.ts';
+import {
+  type CloseSessionTxn,
+  type CreateRequest,
+  type CreateTxn,
+  type DeleteContainerRequest,
+  type DeleteRequest,
+  type ErrorTxn,
+  type Id,
+  isMultiOp,
+  type LeaderRequest,
+  type MultiOp,
+  type MultiRequest,
+  type ReconfigRequest,
+  type SetAclRequest,
+  type SetDataRequest,
+  type SetDataTxn,
+  type Txn,
+  type TxnBody,
 } from '../base/model/records.ts';
 import { compareZxid } from '../base/model/zxid.ts';
 import { assert } from '../base/util/assert.ts';
@@ -117,16 +118,6 @@ interface SessionChange {
   readonly open: boolean;
   readonly zxid: Long;
 }
-
-/** Whether an operation is allowed in a multi (docs/internals/protocol/client-port.md#multi). */
-const isMultiOp = (op: number): boolean =>
-  op === Op.create ||
-  op === Op.delete ||
-  op === Op.setData ||
-  op === Op.check ||
-  op === Op.create2 ||
-  op === Op.createContainer ||
-  op === Op.createTtl;
 
 export class Preparer {
   readonly #tree: ZnodeTree;
@@ -380,7 +371,7 @@ export class Preparer {
   #createModeProblem(record: CreateRequest, type: number): number {
     const { flags } = record;
     if (!Number.isInteger(flags) || flags < 0 || flags > 6) return Err.badArguments;
-    const wantsTtl = flags === CreateFlag.persistentTtl || flags === CreateFlag.persistentSequentialTtl;
+    const wantsTtl = isTtlFlag(flags);
     if (wantsTtl && !this.#extendedTypes) return Err.unimplemented;
     // 3.8.0 writes a TTL transaction without a TTL for operation 21 with other flags and a negative
     // TTL. No server could apply it.
@@ -630,8 +621,7 @@ export class Preparer {
   #multiPart(op: MultiOp): TxnBody | null {
     if (!this.#sessionOk()) return this.#fail(Err.sessionExpired);
     if (op.op === Op.setData || op.op === Op.delete || op.op === Op.check) return this.#prepareOp(op);
-    const wantsTtl = op.flags === CreateFlag.persistentTtl || op.flags === CreateFlag.persistentSequentialTtl;
-    if (op.op === Op.createTtl && wantsTtl) return this.#create(op, Op.createTtl);
+    if (op.op === Op.createTtl && isTtlFlag(op.flags)) return this.#create(op, Op.createTtl);
     return this.#create(op, op.flags === CreateFlag.container ? Op.createContainer : Op.create);
   }
 }

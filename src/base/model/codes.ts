@@ -87,6 +87,10 @@ export const isSequential = (flags: number): boolean =>
   flags === CreateFlag.ephemeralSequential ||
   flags === CreateFlag.persistentSequentialTtl;
 
+/** Whether the new znode has a time to live. */
+export const isTtlFlag = (flags: number): boolean =>
+  flags === CreateFlag.persistentTtl || flags === CreateFlag.persistentSequentialTtl;
+
 /** Types of watch events. */
 export const EventType = Object.freeze({
   nodeCreated: 1,

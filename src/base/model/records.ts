@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { Octets } from '../util/bytes.ts';
-import type { Op } from './codes.ts';
+import { Op } from './codes.ts';
 import type { EncodedZnode } from './encoded-znode.ts';
 
 /** An identity: an authentication scheme and the id under it. */
@@ -113,6 +113,24 @@ export interface InvalidRequest {
 }
 
 export type MultiOp = CreateRequest | DeleteRequest | SetDataRequest | CheckRequest;
+
+/** Operations that ZooKeeper allows in a multi (docs/internals/protocol/client-port.md#multi). */
+export function isMultiOp(code: number): code is MultiOp['op'] {
+  const op = code as MultiOp['op'];
+  switch (op) {
+    case Op.create:
+    case Op.delete:
+    case Op.setData:
+    case Op.check:
+    case Op.create2:
+    case Op.createContainer:
+    case Op.createTtl:
+      return true;
+    default:
+      op satisfies never;
+      return false;
+  }
+}
 export type WriteRequest =
   | MultiOp
   | SetAclRequest

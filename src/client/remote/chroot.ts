@@ -1,5 +1,11 @@
 import { isSequential, Op } from '../../base/model/codes.ts';
-import type { CreateRequest, LeaderRequest, MultiOp, SyncRequest } from '../../base/model/records.ts';
+import {
+  type CreateRequest,
+  isMultiOp,
+  type LeaderRequest,
+  type MultiOp,
+  type SyncRequest,
+} from '../../base/model/records.ts';
 import type { ReadRequest } from '../../io/wire/client-requests.ts';
 import { badArgument } from '../session/arguments.ts';
 
@@ -45,16 +51,8 @@ export class Chroot {
       case Op.setAcl:
       case Op.sync:
         return { ...record, path: this.toServer(record.path) };
-      case Op.create:
-      case Op.create2:
-      case Op.createContainer:
-      case Op.createTtl:
-      case Op.delete:
-      case Op.setData:
-      case Op.check:
-        return this.#part(record);
       default:
-        return record;
+        return isMultiOp(record.op) ? this.#part(record as MultiOp) : record;
     }
   }
 

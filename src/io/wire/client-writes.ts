@@ -1,4 +1,4 @@
-import { CreateFlag, Op } from '../../base/model/codes.ts';
+import { isTtlFlag, Op } from '../../base/model/codes.ts';
 import { JuteError, type JuteReader } from './jute.ts';
 
 /*
@@ -95,9 +95,6 @@ function skipPart(op: number, r: JuteReader): boolean {
       throw new JuteError(`operation ${op} is not allowed here`, at);
   }
 }
-
-export const isTtlFlag = (flags: number): boolean =>
-  flags === CreateFlag.persistentTtl || flags === CreateFlag.persistentSequentialTtl;
 
 /** Skips an ACL; returns false if an entry has no scheme or no id. */
 function skipAcls(r: JuteReader): boolean {

@@ -1,11 +1,12 @@
 import { Err, Op } from '../../base/model/codes.ts';
-import type {
-  CreateRequest,
-  InvalidRequest,
-  LeaderRequest,
-  MultiOp,
-  MultiRequest,
-  SyncRequest,
+import {
+  type CreateRequest,
+  type InvalidRequest,
+  isMultiOp,
+  type LeaderRequest,
+  type MultiOp,
+  type MultiRequest,
+  type SyncRequest,
 } from '../../base/model/records.ts';
 import { readUtf8, writeUtf8 } from '../../base/util/bytes.ts';
 import { readAcls, writeAcls } from './acl.ts';
@@ -182,23 +183,5 @@ function readMulti(r: JuteReader): MultiRequest | InvalidRequest {
     if (done) return { op: Op.multi, ops };
     if (!isMultiOp(type)) return { op: Op.error, err: Err.marshallingError };
     ops.push(readOp(r, type));
-  }
-}
-
-/** Operations that ZooKeeper allows in a multi (docs/internals/protocol/client-port.md#multi). */
-function isMultiOp(code: number): code is MultiOp['op'] {
-  const op = code as MultiOp['op'];
-  switch (op) {
-    case Op.create:
-    case Op.delete:
-    case Op.setData:
-    case Op.check:
-    case Op.create2:
-    case Op.createContainer:
-    case Op.createTtl:
-      return true;
-    default:
-      op satisfies never;
-      return false;
   }
 }

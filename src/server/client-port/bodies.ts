@@ -1,6 +1,6 @@
-import { Op } from '../../base/model/codes.ts';
+import { isTtlFlag, Op } from '../../base/model/codes.ts';
 import type { MultiOp } from '../../base/model/records.ts';
-import { type CheckedWrite, checkWrite, isTtlFlag } from '../../io/wire/client-writes.ts';
+import { type CheckedWrite, checkWrite } from '../../io/wire/client-writes.ts';
 import { JuteError, type JuteReader, JuteWriter } from '../../io/wire/jute.ts';
 import { decodeRequestBody, encodeRequestBody } from '../../io/wire/requests.ts';
 import { shownPart } from '../../tree/procedure-call.ts';
