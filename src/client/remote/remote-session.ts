@@ -5,7 +5,13 @@ import { Err, Op } from '../../base/model/codes.ts';
 import { TlsError, type TlsFault, ZabError } from '../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../../base/model/records.ts';
 import { frozenLong, frozenZxid } from '../../base/model/zxid.ts';
-import { decodeWatcherEvent, type ReplyHeader, readChildrenAndStat, readStat } from '../../io/wire/client-replies.ts';
+import {
+  decodeWatcherEvent,
+  type ReplyHeader,
+  readAclAndStat,
+  readChildrenAndStat,
+  readStat,
+} from '../../io/wire/client-replies.ts';
 import { Xid } from '../../io/wire/client-requests.ts';
 import type { JuteReader } from '../../io/wire/jute.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -227,7 +233,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
 
   getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }> {
     const request = (): ClientRequest => ({ op: Op.getAcl, path: this.#serverPath(path) });
-    return this.#read(USAGES.getAcl, path, options, request, replies.acl);
+    return this.#read(USAGES.getAcl, path, options, request, readAclAndStat);
   }
 
   async readMode(path: string, options: CallOptions): Promise<ZnodeMode> {

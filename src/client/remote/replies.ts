@@ -2,10 +2,9 @@ import type { ReadOperation, ReadResult } from '../../api/operations.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { MultiOp } from '../../base/model/records.ts';
+import { readIds } from '../../io/wire/acl.ts';
 import {
   type MultiReadResult,
-  readAclAndStat,
-  readClientInfos,
   readDataAndStat,
   readMultiReadResults,
   readMultiResults,
@@ -13,7 +12,6 @@ import {
   readPathAndStat,
 } from '../../io/wire/client-replies.ts';
 import { JuteError, type JuteReader } from '../../io/wire/jute.ts';
-import { copyOfAcl } from '../../tree/acl.ts';
 import { ZnodeData } from '../../tree/znode-data.ts';
 import { procedureResult } from '../session/procedures.ts';
 import { multiError, multiResults } from '../session/results.ts';
@@ -24,13 +22,7 @@ import type { ReadReply } from './remote-calls.ts';
 
 export const nothing: ReadReply = () => undefined;
 export const number: ReadReply = (body) => body.int();
-export const identities: ReadReply = (body) => [...readClientInfos(body)];
-
-/** The decoder returns the frozen `OPEN_ACL` for an equal list. */
-export const acl: ReadReply = (body) => {
-  const read = readAclAndStat(body);
-  return { acl: copyOfAcl(read.acl), stat: read.stat };
-};
+export const identities: ReadReply = (body) => [...readIds(body)];
 
 export const data: ReadReply = (body: JuteReader): ZnodeData => {
   const { data: octets, stat } = readDataAndStat(body);
@@ -81,14 +73,13 @@ export const multiRead =
   (body) => {
     const answers = readMultiReadResults(body);
     let next = 0;
-    const results = parts.map(({ path, error }): ReadResult => {
+    return parts.map(({ path, error }): ReadResult => {
       if (error !== null) return { type: 'error', error };
       const answer = answers[next++];
       if (answer === undefined)
         throw new JuteError(`${answers.length} results for a multiRead of more operations`, body.pos);
       return readResult(answer, path, chroot);
     });
-    return results;
   };
 
 function readResult(result: MultiReadResult, path: string, chroot: Chroot): ReadResult {

@@ -50,12 +50,12 @@ function readAcl(r: JuteReader): Acl {
  * (docs/internals/protocol/quorum-port.md#packets, authinfo).
  */
 export function writeIds(w: JuteWriter, ids: readonly Id[]): void {
-  if (ids.length === 0) return w.int(-1);
-  w.int(ids.length);
-  for (const id of ids) {
-    w.string(id.scheme);
-    w.string(id.id);
-  }
+  w.vector(ids.length === 0 ? null : ids, writeId);
+}
+
+export function writeId(w: JuteWriter, { scheme, id }: Id): void {
+  w.string(scheme);
+  w.string(id);
 }
 
 /** Reads a vector<Id>; a null vector is an empty list. */

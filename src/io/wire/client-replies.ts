@@ -4,8 +4,9 @@ import type { Acl, Id, Stat } from '../../base/model/records.ts';
 import type { Octets } from '../../base/util/bytes.ts';
 import { isResponsePath } from '../../tree/procedure-call.ts';
 import type { OpResult } from '../../tree/tree.ts';
-import { readAclsNotNull, readIds, writeAcls } from './acl.ts';
-import { JuteError, type JuteReader, type JuteWriter, readZxid } from './jute.ts';
+import { readAclsNotNull, writeAcls, writeId } from './acl.ts';
+import { JuteError, type JuteReader, type JuteWriter, readText, readZxid, writeText } from './jute.ts';
+import { writeMultiHeader } from './requests.ts';
 
 /*
  * What a server sends to its clients after the first frame: headers, events and the bodies of
@@ -109,22 +110,19 @@ export function writeAclAndStat(w: JuteWriter, acl: readonly Acl[], stat: Stat):
 }
 
 export function readAclAndStat(r: JuteReader): { acl: readonly Acl[]; stat: Stat } {
-  // The application can modify what it receives.
+  // The application can modify what it receives, and the decoder returns the frozen `OPEN_ACL` for an equal list.
   return { acl: readAclsNotNull(r).map((acl) => ({ ...acl })), stat: readStat(r) };
 }
 
 // ---- lists ----
 
-const writeName = (w: JuteWriter, name: string): void => w.string(name);
-const readName = (r: JuteReader): string => r.text();
-
 /** GetChildrenResponse and GetEphemeralsResponse. */
 export function writeNames(w: JuteWriter, names: readonly string[]): void {
-  w.vector(names, writeName);
+  w.vector(names, writeText);
 }
 
 export function readNames(r: JuteReader): string[] {
-  return r.vector(readName) ?? [];
+  return r.vector(readText) ?? [];
 }
 
 /** GetChildren2Response. */
@@ -134,30 +132,15 @@ export function readChildrenAndStat(r: JuteReader): { children: string[]; stat: 
 
 /** WhoAmIResponse: a vector<ClientInfo>, whose form is that of a vector<Id>. */
 export function writeClientInfos(w: JuteWriter, ids: readonly Id[]): void {
-  w.vector(ids, (to, { scheme, id }) => {
-    to.string(scheme);
-    to.string(id);
-  });
-}
-
-export function readClientInfos(r: JuteReader): readonly Id[] {
-  return readIds(r);
+  w.vector(ids, writeId);
 }
 
 // ---- multi and multiRead (docs/internals/protocol/client-port.md#multi) ----
 
-function writeResultHeader(w: JuteWriter, type: number, done: boolean, err: number): void {
-  w.int(type);
-  w.bool(done);
-  w.int(err);
-}
-
 function writeErrorResult(w: JuteWriter, err: number): void {
-  writeResultHeader(w, Op.error, false, err);
+  writeMultiHeader(w, Op.error, false, err);
   w.int(err);
 }
-
-const writeResultsEnd = (w: JuteWriter): void => writeResultHeader(w, -1, true, -1);
 
 /**
  * The results of a multi, whether it was applied or failed. If it failed, every result is an error, with code 0 for the
@@ -167,7 +150,7 @@ export function writeMultiResults(w: JuteWriter, results: readonly OpResult[]): 
   for (const { type, err, path, stat } of results) {
     if (isResponsePath(path)) {
       // Only the result of a create can carry a string.
-      writeResultHeader(w, Op.create, false, Err.ok);
+      writeMultiHeader(w, Op.create, false, Err.ok);
       w.string(path);
       continue;
     }
@@ -175,11 +158,11 @@ export function writeMultiResults(w: JuteWriter, results: readonly OpResult[]): 
       writeErrorResult(w, err);
       continue;
     }
-    writeResultHeader(w, type, false, err);
+    writeMultiHeader(w, type, false, err);
     if (type === Op.create || type === Op.create2) w.string(path);
     if (type === Op.create2 || type === Op.setData) writeStat(w, stat!);
   }
-  writeResultsEnd(w);
+  writeMultiHeader(w, -1, true);
 }
 
 /**
@@ -229,11 +212,11 @@ export function writeMultiReadResults(w: JuteWriter, results: readonly MultiRead
       writeErrorResult(w, result.err);
       continue;
     }
-    writeResultHeader(w, result.type, false, Err.ok);
+    writeMultiHeader(w, result.type, false, Err.ok);
     if (result.type === Op.getData) writeDataAndStat(w, result.data, result.stat);
     else writeNames(w, result.children);
   }
-  writeResultsEnd(w);
+  writeMultiHeader(w, -1, true);
 }
 
 /**

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { Op } from '../../base/model/codes.ts';
 import { WatchKind, type WatchKindCode, type WatchLists } from '../../tree/watches.ts';
-import { JuteError, type JuteReader, type JuteWriter, readZxid } from './jute.ts';
+import { JuteError, type JuteReader, type JuteWriter, readText, readZxid, writeText } from './jute.ts';
 import { writeMultiHeader } from './requests.ts';
 
 /*
@@ -166,17 +166,14 @@ export function encodeReadRequest(w: JuteWriter, record: ReadRequest): void {
   }
 }
 
-const writePath = (w: JuteWriter, path: string): void => w.string(path);
-const readPath = (r: JuteReader): string => r.text();
-
 function encodeSetWatches(w: JuteWriter, { op, since, lists }: SetWatchesRequest): void {
   w.long(since);
-  w.vector(lists.data, writePath);
-  w.vector(lists.exist, writePath);
-  w.vector(lists.child, writePath);
+  w.vector(lists.data, writeText);
+  w.vector(lists.exist, writeText);
+  w.vector(lists.child, writeText);
   if (op === Op.setWatches) return;
-  w.vector(lists.persistent, writePath);
-  w.vector(lists.persistentRecursive, writePath);
+  w.vector(lists.persistent, writeText);
+  w.vector(lists.persistentRecursive, writeText);
 }
 
 /**
@@ -246,7 +243,7 @@ function decodeSetWatches(op: typeof Op.setWatches | typeof Op.setWatches2, r: J
 
 function readPaths(r: JuteReader): readonly string[] {
   const at = r.pos;
-  const paths = r.vector(readPath);
+  const paths = r.vector(readText);
   if (paths === null) throw new JuteError('null list of paths', at);
   return paths;
 }

@@ -87,11 +87,11 @@ function encodeMulti(w: JuteWriter, record: MultiRequest): void {
   writeMultiHeader(w, -1, true);
 }
 
-/** MultiHeader (docs/internals/protocol/client-port.md#multi) of a request: its error field is always -1. */
-export function writeMultiHeader(w: JuteWriter, type: number, done: boolean): void {
+/** MultiHeader (docs/internals/protocol/client-port.md#multi). `err` is -1 except before a result. */
+export function writeMultiHeader(w: JuteWriter, type: number, done: boolean, err = -1): void {
   w.int(type);
   w.bool(done);
-  w.int(-1);
+  w.int(err);
 }
 
 /**

@@ -2,7 +2,7 @@ import { Op } from '../../base/model/codes.ts';
 import type { CreateTxn, MultiTxn, Txn, TxnBody, TxnDigest, TxnHeader } from '../../base/model/records.ts';
 import { readInt } from '../../base/util/bytes.ts';
 import { readAclsNotNull, writeAcls } from './acl.ts';
-import { JuteError, JuteReader, type JuteWriter, readZxid } from './jute.ts';
+import { JuteError, JuteReader, type JuteWriter, readText, readZxid } from './jute.ts';
 
 /** Bytes of a TxnHeader (docs/internals/protocol/transactions.md). */
 export const TXN_HEADER_BYTES = 32;
@@ -234,5 +234,3 @@ function readClosedPaths(r: JuteReader): string[] | null {
   }
   return r.vector(readText);
 }
-
-const readText = (r: JuteReader): string => r.text();

@@ -1,10 +1,10 @@
 import type Long from 'long';
 import { Op } from '../../../../src/base/model/codes.ts';
 import type { Stat } from '../../../../src/base/model/records.ts';
+import { readIds } from '../../../../src/io/wire/acl.ts';
 import {
   readAclAndStat,
   readChildrenAndStat,
-  readClientInfos,
   readDataAndStat,
   readMultiReadResults,
   readMultiResults,
@@ -108,7 +108,7 @@ export class Viewer {
         return { number: r.int() };
       case Op.whoAmI:
         return {
-          ids: readClientInfos(r)
+          ids: readIds(r)
             .map(({ scheme, id }) => `${scheme}:${id}`)
             .sort(),
         };

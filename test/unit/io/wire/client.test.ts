@@ -3,6 +3,7 @@ import { Err, Op, Perms } from '../../../../src/base/model/codes.ts';
 import type { Acl } from '../../../../src/base/model/records.ts';
 import { formatZxid } from '../../../../src/base/model/zxid.ts';
 import { asBytes } from '../../../../src/base/util/bytes.ts';
+import { readIds } from '../../../../src/io/wire/acl.ts';
 import {
   decodeConnectRequest,
   decodeConnectResponse,
@@ -14,7 +15,6 @@ import {
   encodeWatcherEvent,
   readAclAndStat,
   readChildrenAndStat,
-  readClientInfos,
   readDataAndStat,
   readMultiReadResults,
   readMultiResults,
@@ -96,7 +96,7 @@ const BODIES: Readonly<Record<number, (r: JuteReader, w: JuteWriter) => void>> =
   [Op.getChildren]: (r, w) => writeNames(w, readNames(r)),
   [Op.multi]: (r, w) => writeMultiResults(w, readMultiResults(r)),
   [Op.multiRead]: (r, w) => writeMultiReadResults(w, readMultiReadResults(r)),
-  [Op.whoAmI]: (r, w) => writeClientInfos(w, readClientInfos(r)),
+  [Op.whoAmI]: (r, w) => writeClientInfos(w, readIds(r)),
   [Op.create2]: createdAgain,
   [Op.createContainer]: createdAgain,
   [Op.createTtl]: createdAgain,
