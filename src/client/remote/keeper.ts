@@ -5,7 +5,7 @@ import { maxZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { allocBytes } from '../../base/util/bytes.ts';
 import { Timer } from '../../io/async/timer.ts';
 import type { ConnectResponse } from '../../io/wire/client-connect.ts';
-import type { ReplyHeader } from '../../io/wire/client-replies.ts';
+import { NO_ZXID, type ReplyHeader } from '../../io/wire/client-replies.ts';
 import { Xid } from '../../io/wire/client-requests.ts';
 import type { JuteReader } from '../../io/wire/jute.ts';
 import type { ClientAddress } from './address.ts';
@@ -50,8 +50,6 @@ export interface KeeperHost {
   authFailed(reason: string): void;
 }
 
-/** The zxid -1, which no transaction has. ZooKeeper 3.8.0 puts it into events and refusals. */
-export const NO_ZXID = Long.fromInt(-1).toUnsigned();
 const PASSWORD_BYTES = 16;
 /**
  * The minimum connect timeout, in ms, unless `connectTimeout` is set. A session can request a short timeout and be

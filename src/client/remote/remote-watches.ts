@@ -3,6 +3,7 @@ import type { WatchEvent, Watcher } from '../../api/watches.ts';
 import { EventType, type EventTypeCode, Op } from '../../base/model/codes.ts';
 import { compareZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { NO_ZXID } from '../../io/wire/client-replies.ts';
 import {
   type AddWatchRequest,
   type SetWatchesRequest,
@@ -21,7 +22,6 @@ import {
   type WatchRegistry,
 } from '../session/watches.ts';
 import type { Chroot } from './chroot.ts';
-import { NO_ZXID } from './keeper.ts';
 import { type PersistentMode, watchRequests } from './watch-lists.ts';
 
 /** The parts of a session that its watches use. */

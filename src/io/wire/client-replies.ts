@@ -1,4 +1,4 @@
-import type Long from 'long';
+import Long from 'long';
 import { Err, Op } from '../../base/model/codes.ts';
 import type { Acl, Id, Stat } from '../../base/model/records.ts';
 import type { Octets } from '../../base/util/bytes.ts';
@@ -23,6 +23,12 @@ export interface ReplyHeader {
   readonly zxid: Long;
   readonly err: number;
 }
+
+/**
+ * The zxid -1, which no transaction has. Replies that show no state of the tree carry it, and so do the events that a
+ * watch missed while its client was not connected. ZooKeeper 3.8.0 puts it into all events.
+ */
+export const NO_ZXID = Long.MAX_UNSIGNED_VALUE;
 
 export function writeReplyHeader(w: JuteWriter, xid: number, zxid: Long, err: number): void {
   w.int(xid);

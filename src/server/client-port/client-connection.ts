@@ -10,7 +10,7 @@ import {
   encodeConnectResponse,
   SESSION_OFFERED,
 } from '../../io/wire/client-connect.ts';
-import { encodeWatcherEvent, writeReplyHeader } from '../../io/wire/client-replies.ts';
+import { encodeWatcherEvent, NO_ZXID, writeReplyHeader } from '../../io/wire/client-replies.ts';
 import { Xid } from '../../io/wire/client-requests.ts';
 import { FrameInput } from '../../io/wire/frame-input.ts';
 import { JuteReader } from '../../io/wire/jute.ts';
@@ -37,8 +37,6 @@ const FEW_REQUESTS = 64;
 /** The state in every event of a server (docs/internals/protocol/encoding.md#events-and-states). */
 const SYNC_CONNECTED = 3;
 const NO_PASSWORD = new Uint8Array(16);
-/** The zxid of an event that a watch missed while its client was not connected: -1. */
-const MINUS_ONE = Long.MAX_UNSIGNED_VALUE;
 
 /**
  * One client's connection: its frames and its handshake (docs/internals/protocol/client-port.md#handshake).
@@ -401,7 +399,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   event(type: number, path: string, zxid: Long | null): void {
     if (this.#state !== 'open') return;
     const w = this.#out.begin();
-    writeReplyHeader(w, Xid.notification, zxid ?? MINUS_ONE, Err.ok);
+    writeReplyHeader(w, Xid.notification, zxid ?? NO_ZXID, Err.ok);
     encodeWatcherEvent(w, type, SYNC_CONNECTED, path);
     const bytes = this.#out.end();
     this.#host.stats.eventBytes += bytes;

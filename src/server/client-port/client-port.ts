@@ -19,7 +19,7 @@ import { ClosureLog } from './closure-log.ts';
 import { ListeningPort } from './listening-port.ts';
 import { LoopTurn } from './loop-turn.ts';
 import { OutputPool } from './output.ts';
-import { PortReport, type ReportedPort } from './report.ts';
+import { PortReport, type ReportedPort, SWEEP_INTERVAL } from './report.ts';
 import { RequestLimiter } from './request-limiter.ts';
 import { PortStats } from './stats.ts';
 import { TurnAllowance } from './turn-allowance.ts';
@@ -43,8 +43,6 @@ import { TurnAllowance } from './turn-allowance.ts';
 
 /** How long a client has for its first frame, and how long it can then stay without an open session, in ms. */
 const HANDSHAKE_TIMEOUT = 10_000;
-/** How often all connections are checked for silence, ms. */
-const SWEEP_INTERVAL = 1000;
 
 export type PortListener = (name: 'client' | 'secureClient', port: number) => void;
 

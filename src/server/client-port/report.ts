@@ -46,8 +46,8 @@ export interface ReportedPort {
   idleTimeout(client: Client): number;
 }
 
-/** The interval of the port's idle check, in ms. Expiry times are rounded up to it. */
-const SWEEP_INTERVAL = 1000;
+/** How often the port checks all connections for silence, in ms. Expiry times are rounded up to it. */
+export const SWEEP_INTERVAL = 1000;
 
 /**
  * The view of the client port, the replica and its tree for the four-letter words. Everything is computed on demand.

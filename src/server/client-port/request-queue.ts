@@ -7,7 +7,7 @@ import { Fifo } from '../../base/util/fifo.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { SaslError } from '../../io/auth/sasl-message.ts';
 import type { SaslServer } from '../../io/auth/sasl-server.ts';
-import { writeReplyHeader } from '../../io/wire/client-replies.ts';
+import { NO_ZXID, writeReplyHeader } from '../../io/wire/client-replies.ts';
 import {
   type AuthRequest,
   decodeReadRequest,
@@ -25,8 +25,6 @@ import type { Output } from './output.ts';
 import { PendingKind, PendingRequest } from './pending.ts';
 import { isWriteOp, writeResult } from './results.ts';
 
-/** The zxid -1, for replies that show no state of the tree. */
-const MINUS_ONE = Long.MAX_UNSIGNED_VALUE;
 /** The length of a frame and the header of a reply, bytes. */
 const REPLY_HEADER = 20;
 /** How long a flood keeps its window after it has met a request of another client, in ms. */
@@ -141,7 +139,7 @@ export class RequestQueue {
     // A check outside a multi must not reach the leader: Apache ZooKeeper would write it to its
     // log, which it can then not read (docs/internals/protocol/transactions.md).
     if (op === Op.check) return this.fixed(xid, Err.unimplemented);
-    this.#header(xid, MINUS_ONE, Err.unimplemented);
+    this.#header(xid, NO_ZXID, Err.unimplemented);
     this.#dismiss(`unknown operation ${op}`);
   }
 

@@ -1,6 +1,8 @@
-import Long from 'long';
+import type Long from 'long';
+import { Summary } from '../../base/metrics/instruments.ts';
 import { ServerMetrics } from '../../base/metrics/server-metrics.ts';
 import { Op } from '../../base/model/codes.ts';
+import { NO_ZXID } from '../../io/wire/client-replies.ts';
 import { SizeRange } from '../replica/size-range.ts';
 import type { LatencySummary } from './port-view.ts';
 import { isWriteOp } from './results.ts';
@@ -8,27 +10,9 @@ import { isWriteOp } from './results.ts';
 /* Counters on the hot path of every request: plain fields, no allocation. */
 
 /** Request latencies, rounded to ms. */
-export class Latencies {
-  #min = Number.POSITIVE_INFINITY;
-  #max = 0;
-  #sum = 0;
-  #count = 0;
-
-  add(ms: number): void {
-    this.#count++;
-    this.#sum += ms;
-    if (ms < this.#min) this.#min = ms;
-    if (ms > this.#max) this.#max = ms;
-  }
-
-  reset(): void {
-    this.#min = Number.POSITIVE_INFINITY;
-    this.#max = this.#sum = this.#count = 0;
-  }
-
+export class Latencies extends Summary {
   spread(): LatencySummary {
-    if (this.#count === 0) return { min: 0, average: 0, max: 0 };
-    return { min: this.#min, average: this.#sum / this.#count, max: this.#max };
+    return { min: this.min, average: this.count === 0 ? 0 : this.sum / this.count, max: this.max };
   }
 }
 
@@ -68,8 +52,6 @@ export class PortStats {
   }
 }
 
-const MINUS_ONE = Long.fromInt(-1, true).or(Long.MAX_UNSIGNED_VALUE);
-
 /** The counters of one connection. They add to the port's counters too. */
 export class ConnectionStats {
   received = 0;
@@ -79,7 +61,7 @@ export class ConnectionStats {
   lastOp = 0;
   /** The xid of the last ordinary request; -1 before there was one. */
   lastXid = -1;
-  lastZxid = MINUS_ONE;
+  lastZxid = NO_ZXID;
   /** When the last request completed, in monotonic ms. */
   lastResponse = 0;
   lastLatency = 0;
@@ -127,7 +109,7 @@ export class ConnectionStats {
     this.latency.reset();
     this.lastOp = 0;
     this.lastXid = -1;
-    this.lastZxid = MINUS_ONE;
+    this.lastZxid = NO_ZXID;
     this.lastResponse = this.lastLatency = 0;
   }
 }
