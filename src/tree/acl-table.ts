@@ -121,11 +121,6 @@ export class AclTable {
     return this.#byKey.get(key)?.refs ?? 0;
   }
 
-  /** Whether every client has every permission. */
-  isOpen(key: number): boolean {
-    return (this.worldPerms(key) & Perms.ALL) === Perms.ALL;
-  }
-
   /** The table for a snapshot. */
   entries(): SnapshotHead['acls'] {
     const out: { key: number; acl: readonly Acl[] }[] = [];

@@ -66,14 +66,6 @@ export class WatchTable<W extends object> {
     return this.#count;
   }
 
-  get pathCount(): number {
-    return this.#byPath.size;
-  }
-
-  get watcherCount(): number {
-    return this.#byWatcher.size;
-  }
-
   addData(path: string, watcher: W): void {
     this.#add(path, watcher, DATA);
   }

@@ -73,7 +73,7 @@ export class QuorumRules {
 class VoterRule {
   readonly #all: VoterSet;
   readonly #count: number;
-  readonly #groups: { mask: number; need: number; members: { bit: number; weight: number }[] }[] = [];
+  readonly #groups: { need: number; members: { bit: number; weight: number }[] }[] = [];
   readonly #weights = new Map<number, number>();
   readonly #hierarchical: boolean;
 
@@ -90,7 +90,7 @@ class VoterRule {
       const total = members.reduce((sum, v) => sum + this.weight(v.id), 0);
       if (total === 0) continue;
       const parts = members.map((v) => ({ bit: bit(v.id), weight: this.weight(v.id) }));
-      this.#groups.push({ mask: parts.reduce((m, p) => m | p.bit, 0), need: Math.floor(total / 2), members: parts });
+      this.#groups.push({ need: Math.floor(total / 2), members: parts });
     }
   }
 

@@ -35,10 +35,10 @@ export class Chain<Item extends Link<Item>> {
     return true;
   }
 
-  /** A copy of the first `count` items. */
-  items(count: number = this.size): Item[] {
+  /** A copy of the items. */
+  items(): Item[] {
     const items: Item[] = [];
-    for (let item = this.first; item !== undefined && items.length < count; item = item.next) items.push(item);
+    for (let item = this.first; item !== undefined; item = item.next) items.push(item);
     return items;
   }
 }

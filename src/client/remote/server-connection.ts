@@ -125,10 +125,6 @@ export class ServerConnection implements SocketHandler {
     this.#outages.expect(this.lastSent);
   }
 
-  get isClosed(): boolean {
-    return this.#isClosed;
-  }
-
   /** Whether the request with this index was written to the socket. If not, it certainly was not applied. */
   hasWritten(index: number): boolean {
     return index < this.#written;

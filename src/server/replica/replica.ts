@@ -554,7 +554,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#step((peer) => peer.snapshotStreamed(link));
   }
 
-  streamFailed(_link: QuorumLink, error: unknown): void {
+  streamFailed(error: unknown): void {
     this.#fail(error);
   }
 

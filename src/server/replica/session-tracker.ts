@@ -32,10 +32,6 @@ export class SessionTracker {
     this.#tick = tick;
   }
 
-  get size(): number {
-    return this.#sessions.size;
-  }
-
   has(id: Long): boolean {
     return this.#sessions.has(id);
   }

@@ -10,7 +10,7 @@ export interface StreamHost {
   /** A slice was sent, so the learner is alive, even if it is slow. */
   streamProgress(link: QuorumLink): void;
   streamDone(link: QuorumLink): void;
-  streamFailed(link: QuorumLink, error: unknown): void;
+  streamFailed(error: unknown): void;
 }
 
 /**
@@ -53,7 +53,7 @@ export class SnapshotStreams {
       this.#active.delete(link);
       this.host.streamDone(link);
     };
-    this.#queue.add(run).catch((error: unknown) => this.host.streamFailed(link, error));
+    this.#queue.add(run).catch((error: unknown) => this.host.streamFailed(error));
   }
 
   /** The link has closed, so its stream ends when the pacer wakes it. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { Perms } from '../../../src/base/model/codes.ts';
 import type { Acl, Id } from '../../../src/base/model/records.ts';
 import { digestId } from '../../../src/nodejs/digest.ts';
 import { checkAcl, fixAcl, hideDigests, ipMatches, OPEN_ACL, parseAddress } from '../../../src/tree/acl.ts';
@@ -158,9 +159,9 @@ describe('AclTable', () => {
     expect(table.get(key)).toBeUndefined();
     expect(table.acquire([acl('ip', '1.1.1.1')])).toBe(3);
     table.release(open);
-    expect(table.isOpen(open)).toBe(false);
+    expect(table.worldPerms(open)).toBe(0);
     expect(table.acquire([{ ...OPEN_ACL[0] }])).toBe(4);
-    expect(table.isOpen(4)).toBe(true);
+    expect(table.worldPerms(4)).toBe(Perms.ALL);
     expect(table.size).toBe(2);
   });
 
@@ -174,7 +175,7 @@ describe('AclTable', () => {
     const table = new AclTable();
     table.retain(OPEN_KEY);
     table.release(OPEN_KEY);
-    expect(table.isOpen(OPEN_KEY)).toBe(true);
+    expect(table.worldPerms(OPEN_KEY)).toBe(Perms.ALL);
     expect(table.get(OPEN_KEY)).toEqual(OPEN_ACL);
     expect(table.entries()).toEqual([]);
   });

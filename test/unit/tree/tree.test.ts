@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Txn, TxnBody, ZnodeRecord } from '../../../src/base/model/records.ts';
 import { makeZxid } from '../../../src/base/model/zxid.ts';
 import { OPEN_ACL, READ_ACL } from '../../../src/tree/acl.ts';
+import { ACL_KEY } from '../../../src/tree/store/znode-table.ts';
 import { ZnodeTree } from '../../../src/tree/tree.ts';
 import { InvalidTreeError, TreeLoader } from '../../../src/tree/tree-loader.ts';
 import { create, del, dump, Rig, reload, SERVER, session, set, setAcl, text } from './support.ts';
@@ -404,7 +405,7 @@ describe('foreign snapshots', () => {
     expect(tree.getAcl('/a')?.acl).toEqual([{ perms: 0, scheme: 'world', id: 'anyone' }]);
     tree.apply(txn(6, created('/c', 1, { acl: [{ perms: 3, scheme: 'world', id: 'anyone' }] })), false);
     expect(tree.getAcl('/a')?.acl).toHaveLength(1);
-    expect(tree.acls.isOpen(tree.table.get(tree.table.find('/a'), 15))).toBe(false);
+    expect(tree.acls.worldPerms(tree.table.get(tree.table.find('/a'), ACL_KEY))).toBe(0);
     tree.apply(txn(7, created('/a', 2)), false);
     expect(tree.getAcl('/a')?.acl).toEqual(OPEN_ACL);
     expect(tree.acls.entries().map((e) => e.key)).toEqual(expect.arrayContaining([7, 10, 11]));

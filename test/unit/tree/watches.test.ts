@@ -118,12 +118,20 @@ describe('checks and removals', () => {
       table.addPersistent(path, one, true);
     }
     table.addChild('/a', two);
-    expect([table.watchCount, table.pathCount, table.watcherCount]).toEqual([7, 3, 2]);
+    const counts = () => [
+      table.watchCount,
+      [...table.entries()].length,
+      [one, two].filter((w) => table.pathsOf(w)).length,
+    ];
+    expect(counts()).toEqual([7, 3, 2]);
     table.removeAll(one);
     table.removeAll(one);
-    expect([table.watchCount, table.pathCount, table.watcherCount]).toEqual([1, 1, 1]);
+    expect(counts()).toEqual([1, 1, 1]);
     expect(fired(nodeCreated, '/b/x')).toEqual([]);
     expect([...table.entries()]).toEqual([['/a', [two]]]);
+    table.removeAll(two);
+    expect(table.hasAny).toBe(false);
+    table.addChild('/a', two);
     table.addPersistent('/a', one, false);
     table.addData('/b', one);
     expect([...table.entries(2)]).toEqual([

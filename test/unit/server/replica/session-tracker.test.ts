@@ -46,7 +46,7 @@ describe('SessionTracker', () => {
     tracker.touch(session(2), 100, 5);
     expect(deadlines(tracker)).toEqual([110]);
     expect(expired(tracker, 1000)).toEqual([session(2)]);
-    expect(tracker.size).toBe(1);
+    expect([tracker.has(session(1)), tracker.has(session(2))]).toEqual([false, true]);
   });
 
   it('lists when each session expires, and omits expired ones', () => {

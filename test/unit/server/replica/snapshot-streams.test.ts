@@ -42,7 +42,7 @@ const done: string[] = [];
 const host: StreamHost = {
   streamProgress: () => {},
   streamDone: (link) => done.push(link.remote),
-  streamFailed: (_link, error) => {
+  streamFailed: (error) => {
     throw error;
   },
 };
