@@ -40,7 +40,7 @@ export class TreeSnapshot implements SnapshotSource {
     readonly table: ZnodeTable,
     readonly zxid: Long,
     readonly head: SnapshotHead,
-    readonly readDigest: () => SnapshotDigest | null,
+    readonly digest: () => SnapshotDigest | null,
   ) {
     this.#walk = table.walk(table.find(''), (slot) => this.#early.push(recordOf(table, slot)));
   }
@@ -73,10 +73,6 @@ export class TreeSnapshot implements SnapshotSource {
       table.step(this.#walk);
     }
     return at;
-  }
-
-  digest(): SnapshotDigest | null {
-    return this.readDigest();
   }
 
   close(): void {

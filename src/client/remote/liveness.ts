@@ -18,17 +18,13 @@ export class Liveness {
     this.#timer = new Timer(clock);
   }
 
-  start(connection: ServerConnection, timeout: number): void {
-    this.#arm(connection, timeout);
+  start(connection: ServerConnection, timeout: number, lastSent = connection.lastSent): void {
+    const due = Math.min(lastSent + timeout / 3, connection.lastReceived + (2 * timeout) / 3);
+    this.#wait(connection, timeout, Math.max(due - this.#clock.now(), 1));
   }
 
   stop(): void {
     this.#timer.clear();
-  }
-
-  #arm(connection: ServerConnection, timeout: number, lastSent = connection.lastSent): void {
-    const due = Math.min(lastSent + timeout / 3, connection.lastReceived + (2 * timeout) / 3);
-    this.#wait(connection, timeout, Math.max(due - this.#clock.now(), 1));
   }
 
   #wait(connection: ServerConnection, timeout: number, ms: number): void {
@@ -43,7 +39,7 @@ export class Liveness {
     const silence = now - connection.lastReceived;
     if (silence < (2 * timeout) / 3) {
       // The ping is only written at the end of this turn, so `lastSent` is still the old time.
-      this.#arm(connection, timeout, isIdle ? now : connection.lastSent);
+      this.start(connection, timeout, isIdle ? now : connection.lastSent);
     } else if (now - due > timeout / 6) {
       // This process was suspended, so data that the server sent in the meantime might still be unread.
       this.#wait(connection, timeout, timeout / 6);

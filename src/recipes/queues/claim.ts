@@ -21,7 +21,7 @@ import { type Failure, failureRecord, sweepFailures } from './failures.ts';
 import { createQueueParent, endGenerations } from './generation.ts';
 import { type Link, link, linkAt, ownLink, unlink } from './ids.ts';
 import { deadLetterName, delayedPrefix, type ElementName, entryPrefix, isMissing } from './layout.ts';
-import { arrival } from './moves.ts';
+import { arrivals } from './moves.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
 import { deleteClaim } from './releases.ts';
 
@@ -205,12 +205,8 @@ export class Claim implements Holder {
     return this.#move(async (signal) => {
       await learnTime(context, signal);
       const name = delayedPrefix(timeOf(context).bound('most'), delay, this.entry.priority, attempts);
-      return arrival(
-        context,
-        { from: this.path, data, id: this.#link },
-        childPath(context.parents.delayed, name),
-        signal,
-      );
+      const prefix = childPath(context.parents.delayed, name);
+      return arrivals(context, [{ from: this.path, prefix, data, id: this.#link }], signal);
     });
   }
 

@@ -9,7 +9,7 @@ import { writeElement } from './element-writes.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
 import { linkAt, namesOf, ownLink, statOf, unlink } from './ids.ts';
 import { type ElementName, entryOf } from './layout.ts';
-import { enqueue } from './moves.ts';
+import { enqueueAll } from './moves.ts';
 
 /** An element that was dead-lettered by a worker, by `setAside()`, or because the codec could not decode it. */
 export interface DeadLetter<T> {
@@ -74,12 +74,8 @@ export async function retryDeadLetter(
   { name, priority }: ElementName,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const wasThere = await enqueue(
-    context,
-    childPath(context.parents.deadLetters, name),
-    { priority, attempts: 0 },
-    signal,
-  );
+  const from = childPath(context.parents.deadLetters, name);
+  const wasThere = await enqueueAll(context, [{ from, entry: { priority, attempts: 0 } }], signal);
   if (wasThere) forgetFailure(context, name);
   return wasThere;
 }

@@ -10,6 +10,7 @@ import { numbered, reserveNumbers } from './numbers.ts';
 /** An element that leaves the path `from`. */
 interface Departure {
   readonly from: string;
+  readonly prefix: string;
   readonly data: DataInput;
   readonly id: CallerId | undefined;
 }
@@ -20,18 +21,13 @@ export interface Move {
   readonly entry: Pick<ElementName, 'priority' | 'attempts'>;
 }
 
-/** The operations that recreate the element at `from` with the next number after `prefix`, and move its id there. */
-export const arrival = (
+/**
+ * The operations that recreate each element with the next number after its `prefix`, and move its id there. The
+ * elements have the same new parent, and keep their order.
+ */
+export async function arrivals(
   context: QueueContext,
-  element: Departure,
-  prefix: string,
-  signal?: AbortSignal,
-): Promise<MultiOperation[]> => arrivals(context, [{ prefix, ...element }], signal);
-
-/** Like {@link arrival}, for elements with the same new parent. They keep their order. */
-async function arrivals(
-  context: QueueContext,
-  elements: readonly (Departure & { readonly prefix: string })[],
+  elements: readonly Departure[],
   signal?: AbortSignal,
 ): Promise<MultiOperation[]> {
   if (elements.every(({ id }) => id === undefined))
@@ -45,17 +41,9 @@ async function arrivals(
 }
 
 /**
- * Moves the element at `from` to `entries`, after the others of its priority, in one transaction. Resolves to false if
- * it does not exist.
+ * Moves the elements that exist to `entries`, after the others of their priority, in one transaction. Resolves to false
+ * if none exists.
  */
-export const enqueue = (
-  context: QueueContext,
-  from: string,
-  entry: Move['entry'],
-  signal: AbortSignal,
-): Promise<boolean> => enqueueAll(context, [{ from, entry }], signal);
-
-/** Like {@link enqueue}, with one transaction for all elements that exist. */
 export function enqueueAll(context: QueueContext, moves: readonly Move[], signal: AbortSignal): Promise<boolean> {
   const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
     const znodes = await Promise.all(moves.map(({ from }) => read(context, from, planning)));

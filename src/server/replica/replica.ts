@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { Role } from '../../api/node.ts';
 import { DataError } from '../../base/model/errors.ts';
 import type { Request, SnapshotSource, TxnHeader } from '../../base/model/records.ts';
+import { asError } from '../../base/util/assert.ts';
 import { clearArray } from '../../base/util/clear-array.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
@@ -33,7 +34,6 @@ import { LearnerMetrics } from './learner-metrics.ts';
 import { LearnerSpace } from './learner-space.ts';
 import { ReplicaLifecycle } from './lifecycle.ts';
 import { type Carrier, type ExtensionHost, isCarrier, type LinkEnd, type LinkExtension } from './link-extension.ts';
-import { LinkHandler, type LinkOwner } from './link-handler.ts';
 import { LinkPacer, type Slicing } from './link-pacer.ts';
 import { Links } from './links.ts';
 import { type LogBatchDone, type LogQuery, readBatch } from './log-batches.ts';
@@ -95,7 +95,7 @@ export interface ReplicaWiring {
 }
 
 /** The protocol driver. */
-export class Replica implements ReplicaControl, TransportHandler, LinkOwner, StreamHost {
+export class Replica implements ReplicaControl, TransportHandler, StreamHost {
   readonly #options: ResolvedOptions;
   readonly #hooks: ReplicaHooks;
   readonly #out = new Outbox();
@@ -440,7 +440,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #fail(cause: unknown): void {
     if (!this.#life.canEnter('failing')) return;
     this.#life.enter('failing');
-    const error = cause instanceof Error ? cause : new Error(String(cause));
+    const error = asError(cause);
     this.#log('error', `stopping the replica: ${error.message}`);
     this.#out.clear();
     // No `servingChanged` event: pending calls must fail with this error, which `fatal` reports.
@@ -477,14 +477,21 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   incoming(link: QuorumLink): QuorumLinkHandler {
-    const port = new LinkHandler(this);
-    port.link = link;
     this.#links.add(link);
     if (this.#input((peer) => peer.incoming(link))) this.#scheduleDrain();
-    return port;
+    return this.#handlerOf(() => link);
   }
 
-  linkMessages(link: QuorumLink, batch: readonly QuorumMessage[]): void {
+  /** A dialled link exists only after its handler, but before any event, so `link` is a function. */
+  #handlerOf(link: () => QuorumLink): QuorumLinkHandler {
+    return {
+      messages: (batch) => this.#linkMessages(link(), batch),
+      drained: () => this.#linkDrained(link()),
+      closed: (reason) => this.#linkClosed(link(), reason),
+    };
+  }
+
+  #linkMessages(link: QuorumLink, batch: readonly QuorumMessage[]): void {
     if (!this.#enter()) return;
     let wasPinged = false;
     try {
@@ -521,12 +528,12 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     return this.#extensions.some((extension) => extension.refuses?.(serverId));
   }
 
-  linkDrained(link: QuorumLink): void {
+  #linkDrained(link: QuorumLink): void {
     this.#learnerMetrics.drained(link);
     this.#pacer.wake(link);
   }
 
-  linkClosed(link: QuorumLink, reason: string): void {
+  #linkClosed(link: QuorumLink, reason: string): void {
     if (reason.startsWith('bad input') && this.#warnings.admits('bad input', this.#peer.now))
       this.#log('warn', `closed the quorum link with ${link.remote}: ${reason}`);
     this.#forget(link, 'other end');
@@ -851,10 +858,12 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #dial(peer: number): void {
     const transport = this.#transport.current;
     if (transport === null) return;
-    const port = new LinkHandler(this);
-    port.link = transport.dial(peer, port);
-    this.#links.add(port.link);
-    this.#peer.dialled(port.link);
+    const link: QuorumLink = transport.dial(
+      peer,
+      this.#handlerOf(() => link),
+    );
+    this.#links.add(link);
+    this.#peer.dialled(link);
   }
 
   #closeLink(link: QuorumLink, reason: string, level: 'debug' | 'info' = 'info'): void {
