@@ -27,7 +27,7 @@ import { isResponsePath } from './procedure-call.ts';
 import { Quotas } from './quota.ts';
 import { TreeSnapshot } from './snapshot-source.ts';
 import { AVERSION, childCreated, childDeleted, dataSet, isDisposable, ownerHigh, ownerLow } from './store/row.ts';
-import { ACL_KEY, CHILDREN, CRC, FIRST_CHILD, ZnodeTable } from './store/znode-table.ts';
+import { ACL_KEY, CHILDREN, CRC, FIRST_CHILD, NEXT, ZnodeTable } from './store/znode-table.ts';
 import { TreeComparison } from './tree-comparison.ts';
 import type { ZnodeData } from './znode-data.ts';
 
@@ -300,6 +300,24 @@ export class ZnodeTree {
         yield [outer(this.table.path(slot)), this.table.read(slot)];
     } finally {
       this.table.close(walk);
+    }
+  }
+
+  /** The children of a znode, newest first, each with its number of children. The tree can change between two steps. */
+  *eachChild(path: string): Generator<[name: string, children: number]> {
+    const { table } = this;
+    const parent = table.find(inner(path));
+    if (parent === 0) return;
+    const skip = table.path(parent).length + 1;
+    const walk = table.walk(parent);
+    try {
+      for (table.step(walk); walk.slot !== 0; ) {
+        const child = walk.slot;
+        walk.slot = table.get(child, NEXT);
+        yield [table.path(child).slice(skip), table.get(child, CHILDREN)];
+      }
+    } finally {
+      table.close(walk);
     }
   }
 

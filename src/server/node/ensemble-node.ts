@@ -40,7 +40,6 @@ import { USAGES } from '../../client/session/usages.ts';
 import { WatchOwner, watchOf } from '../../client/session/watch-owner.ts';
 import { Watches } from '../../client/session/watches.ts';
 import { Timer } from '../../io/async/timer.ts';
-import { eachChild } from '../../tree/each-child.ts';
 import type { TxnResult, ZnodeTree } from '../../tree/tree.ts';
 import { configText, serversIn } from '../../zab/ensemble-config.ts';
 import type { SessionTouch } from '../../zab/messages.ts';
@@ -242,7 +241,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       isCutOff: () => this.#engine.contact?.isCutOff === true,
       isStopping: () => this.isStopping,
       isHung: () => this.#guests?.isHung === true,
-      eachChild: (path) => eachChild(this.#engine.tree, path),
+      eachChild: (path) => this.#engine.tree.eachChild(path),
       isInProcess: (id) => this.#sessions.isLocal(id) || this.#guests?.isLocal(id) === true,
       inProcessWatches: guestWatches ?? (async () => this.#watches.list()),
       listening: this.#listening,
