@@ -3,7 +3,7 @@ import type { Session } from '../../api/session.ts';
 import { isGoneAnyway, retried } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import { announceDeletion, watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
-import { remove } from '../runtime/znodes/own-znode.ts';
+import { createAndDelete, remove } from '../runtime/znodes/own-znode.ts';
 import { isEntry } from './entries.ts';
 
 /*
@@ -17,8 +17,7 @@ const signalPath = (ticket: string): string => `${ticket}-next`;
 
 /** Operations that delete a ticket and signal to the next waiter that it is first. */
 export const handingOver = (ticket: string): MultiOperation[] => [
-  { type: 'create', path: signalPath(ticket) },
-  { type: 'delete', path: signalPath(ticket) },
+  ...createAndDelete(signalPath(ticket)),
   { type: 'delete', path: ticket },
 ];
 

@@ -1,3 +1,4 @@
+import { hashOf } from '../runtime/hash.ts';
 import type { Work } from './item-works.ts';
 
 /** The number of slots and the hash function are part of the stored format: all processes must agree on them. */
@@ -5,8 +6,7 @@ export const SLOTS: readonly string[] = Object.freeze(Array.from({ length: 1024 
 
 /** FNV-1a over the UTF-16 code units, then the finalizer of MurmurHash3. */
 export function slotOf(item: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < item.length; at++) hash = Math.imul(hash ^ item.charCodeAt(at), 0x01000193);
+  let hash = hashOf(item);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return ((hash ^ (hash >>> 16)) >>> 0) % SLOTS.length;

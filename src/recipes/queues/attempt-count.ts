@@ -1,6 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Stat } from '../../base/model/records.ts';
-import { childPath } from '../runtime/znodes/own-znode.ts';
+import { childPath, createAndDelete } from '../runtime/znodes/own-znode.ts';
 
 /*
  * A worker counts an attempt by writing the element's data again, which increments its version. A version cannot go
@@ -14,10 +14,4 @@ export const refundsIn = ({ cversion }: Stat): number => cversion >> 1;
 /** The attempts since the element was put or last moved. Its name has the earlier ones. */
 export const attemptsIn = (stat: Stat): number => Math.max(0, stat.version - refundsIn(stat));
 
-export function refund(element: string): MultiOperation[] {
-  const path = childPath(element, 'refund');
-  return [
-    { type: 'create', path },
-    { type: 'delete', path },
-  ];
-}
+export const refund = (element: string): MultiOperation[] => createAndDelete(childPath(element, 'refund'));

@@ -1,6 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { retried } from '../runtime/retry.ts';
-import { childPath } from '../runtime/znodes/own-znode.ts';
+import { childPath, createAndDelete } from '../runtime/znodes/own-znode.ts';
 import { unlessMissing } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 import { createQueueParent } from './generation.ts';
@@ -28,7 +28,7 @@ export async function reserveNumbers(
   const { session } = context;
   const path = childPath(directory, 'reserved');
   const operations: MultiOperation[] = [];
-  for (let i = 0; i < count; i++) operations.push({ type: 'create', path }, { type: 'delete', path });
+  for (let i = 0; i < count; i++) operations.push(...createAndDelete(path));
   operations.push({ type: 'setData', path: directory, data: null, version });
   const results = await unlessMissing(retried(session, signal, () => session.multi(operations, { signal })));
   if (results === undefined) {

@@ -6,7 +6,7 @@ import { hasCode, retried } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
-import { childPath } from '../runtime/znodes/own-znode.ts';
+import { childPath, createAndDelete } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { learnTime } from './delays.ts';
 import { createQueueParent } from './generation.ts';
@@ -151,11 +151,7 @@ function freeChecks(
 ): MultiOperation[] {
   if (held !== undefined) return [];
   if (cleanup.length > 0) return cleanup.map((operation) => ({ ...operation, type: 'check' }));
-  const path = indexPath(parents, id!.id);
-  return [
-    { type: 'create', path },
-    { type: 'delete', path },
-  ];
+  return createAndDelete(indexPath(parents, id!.id));
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { hasCode } from '../runtime/retry.ts';
-import { childPath, split } from '../runtime/znodes/own-znode.ts';
+import { childPath, createAndDelete, split } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { writeElement } from './element-writes.ts';
 import { forgetFailure } from './failures.ts';
@@ -14,12 +14,8 @@ export async function removeElement(context: QueueContext, id: string, signal: A
     const { link } = await inspectId(context, id, planning);
     if (link?.element === undefined) return [];
     [directory, name] = split(link.element);
-    const claim = childPath(parents.taken, name);
     // A transaction cannot check that a znode is absent, except by creating it.
-    const unclaimed: MultiOperation[] = [
-      { type: 'create', path: claim },
-      { type: 'delete', path: claim },
-    ];
+    const unclaimed = createAndDelete(childPath(parents.taken, name));
     const removal: MultiOperation[] = [{ type: 'delete', path: link.element }, ...unlink(parents, link, link.element)];
     return directory === parents.entries ? [...removal, ...unclaimed] : removal;
   };

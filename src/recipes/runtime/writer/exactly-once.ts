@@ -8,8 +8,9 @@ import { MultiError } from '../../../client/session/results.ts';
 import { manifestOf, refusalsIn, type SectionRefusal } from '../../../tree/sections.ts';
 import { checkFence, type Fence, guardError, guardsOf } from '../fence.ts';
 import { confirming } from '../lease.ts';
-import { isRefusal, isTransient, readNow, retried, sentOnce } from '../retry.ts';
+import { isRefusal, isTransient, readNow, sentOnce } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
+import { statAt } from '../znodes/reads.ts';
 import type { SendOptions } from './at-most-once.ts';
 import { type Marker, type MarkerLocation, Markers } from './markers.ts';
 
@@ -71,7 +72,7 @@ async function checkIncarnation(
   read: Incarnation,
   signal?: AbortSignal,
 ): Promise<void> {
-  const stat = await retried(session, signal, () => session.exists(path, { signal }));
+  const stat = await statAt(session, path, signal);
   if (!stat?.czxid.equals(read.czxid))
     throw new ZabError('BAD_VERSION', `BAD_VERSION ${path}: the znode was deleted and recreated`, 'not-done', path);
 }

@@ -7,6 +7,7 @@ import { withWaitOptions } from '../call.ts';
 import { hasCode, readNow, retried } from '../retry.ts';
 import { whenDeleted } from '../watches/watched-state.ts';
 import { childPath, createOnce, remove, split, uniqueId } from '../znodes/own-znode.ts';
+import { statAt } from '../znodes/reads.ts';
 
 /*
  * A queue of the sessions that contend for a compare-and-set: a container with one ephemeral sequential ticket each.
@@ -85,7 +86,7 @@ export class WriteTurn {
 
   /** Whether any session is in the queue. */
   async isContended(signal?: AbortSignal): Promise<boolean> {
-    const stat = await this.#send(signal, () => this.#session.exists(this.#queue, { signal })).catch(() => null);
+    const stat = await statAt(this.#session, this.#queue, signal).catch(() => null);
     this.#hasContainer = stat !== null;
     return stat !== null && stat.numChildren > 0;
   }
@@ -96,7 +97,7 @@ export class WriteTurn {
     if (ticket === undefined || this.#elapsed >= this.#duration) return false;
     return (
       internalsOf(this.#session).hasZnode?.(ticket) ??
-      (await this.#send(signal, () => this.#session.exists(ticket, { signal })).catch(() => null)) !== null
+      (await statAt(this.#session, ticket, signal).catch(() => null)) !== null
     );
   }
 
@@ -153,10 +154,6 @@ export class WriteTurn {
     }
   }
 
-  #send<T>(signal: AbortSignal | undefined, request: () => Promise<T>): Promise<T> {
-    return retried(this.#session, signal, request);
-  }
-
   /** Creates the container, but not its parent, which belongs to the recipe. */
   async #enqueue(duration: number, signal?: AbortSignal): Promise<string> {
     const session = this.#session;
@@ -180,7 +177,9 @@ export class WriteTurn {
   async #reachFront(placeIn: (tickets: readonly TurnTicket[]) => number, signal?: AbortSignal): Promise<void> {
     const clock = clockOf(this.#session);
     for (let front: string | undefined, deadline = 0; ; ) {
-      const { children } = await this.#send(signal, () => this.#session.getChildren(this.#queue, { signal }));
+      const { children } = await retried(this.#session, signal, () =>
+        this.#session.getChildren(this.#queue, { signal }),
+      );
       const tickets = ticketsOf(children);
       const place = placeIn(tickets);
       if (place <= 0) return;
@@ -213,7 +212,7 @@ export class WriteTurn {
       ({ name }): MultiOperation => ({ type: 'delete', path: childPath(this.#queue, name) }),
     );
     try {
-      await this.#send(signal, () => this.#session.multi(deletions, { signal }));
+      await retried(this.#session, signal, () => this.#session.multi(deletions, { signal }));
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error;
     }

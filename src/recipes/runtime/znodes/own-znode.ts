@@ -37,6 +37,12 @@ export function split(path: string): readonly [parent: string, name: string] {
 /** The path of a child znode. */
 export const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
 
+/** Operations that create and delete a znode. They fail if it exists, and no read ever finds it. */
+export const createAndDelete = (path: string): MultiOperation[] => [
+  { type: 'create', path },
+  { type: 'delete', path },
+];
+
 export interface CreateOnceOptions extends CreateOptions {
   /** Operations that create its parents in the same transaction. */
   readonly parents?: readonly MultiOperation[];
