@@ -293,7 +293,7 @@ export class EnsembleConfig {
   }
 }
 
-const isVoter = ({ role }: ConfigServer): boolean => role !== 'observer';
+export const isVoter = ({ role }: ConfigServer): boolean => role !== 'observer';
 
 const addressOf = ({ host, quorumPort, electionPort }: ConfigServer): string => `${host}:${quorumPort}:${electionPort}`;
 

@@ -1,3 +1,4 @@
+import { getOrAdd } from '../util/get-or-add.ts';
 import type { Family, Labels } from './families.ts';
 import { Distribution, type Summary } from './instruments.ts';
 
@@ -25,9 +26,7 @@ function byFullName<T>(name: string, values: readonly (readonly [Labels, T])[]):
   const groups = new Map<string, T[]>();
   for (const [{ key }, value] of values) {
     const fullName = key === undefined ? name : `${key.replace(/\W/g, '_')}_${name}`;
-    const group = groups.get(fullName);
-    if (group === undefined) groups.set(fullName, [value]);
-    else group.push(value);
+    getOrAdd(groups, fullName, () => []).push(value);
   }
   return groups;
 }

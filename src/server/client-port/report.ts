@@ -209,8 +209,7 @@ export class PortReport implements PortView {
 
   sessions(): SessionsView {
     const { expiries } = this.#control.report();
-    if (expiries === null || this.#port.sessions.readOnly)
-      return { kind: 'known', sessions: [...this.#control.tree.sessions.values()] };
+    if (expiries === null || this.#port.sessions.readOnly) return { kind: 'known', sessions: this.allSessions() };
     const now = this.#options.clock.wall();
     return { kind: 'expiring', buckets: expiries.map(({ within, ids }) => ({ at: Math.round(now + within), ids })) };
   }

@@ -6,7 +6,7 @@ import type { ReconfigRequest } from '../../base/model/records.ts';
 import { formatZxid, zxidEquals } from '../../base/model/zxid.ts';
 import { parseInteger } from '../../base/util/integer.ts';
 import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
-import { configText, serversIn } from '../../zab/ensemble-config.ts';
+import { configText, isVoter, serversIn } from '../../zab/ensemble-config.ts';
 import { MAX_PARTICIPANTS, QuorumRules } from '../../zab/quorum.ts';
 import { MemberLines } from './member-lines.ts';
 import { resolveServers } from './resolve-servers.ts';
@@ -74,8 +74,6 @@ export function nextConfig(request: ReconfigRequest, terms: ReconfigContext, zxi
 }
 
 const isAny = ({ low, high }: Long): boolean => low === -1 && high === -1;
-
-const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
 
 const partsOf = (list: string | null): string[] => (list ?? '').split(',').filter((part) => part.trim() !== '');
 

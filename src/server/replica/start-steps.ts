@@ -1,5 +1,5 @@
 import type { ServerAddress } from '../../seams/transport.ts';
-import type { ConfigServer } from '../../zab/ensemble-config.ts';
+import { type ConfigServer, isVoter } from '../../zab/ensemble-config.ts';
 import type { Peer } from '../../zab/peer.ts';
 import { formatAddress } from '../membership/instance-address.ts';
 
@@ -28,7 +28,7 @@ export function stepOf({ kind, serving, leaderId }: Peer, servers: readonly Conf
     return 'it is elected, but no majority has synchronised with it. Check the disks, and that the other servers reach its quorum port';
   if (kind !== 'looking') return synchronising(`(server ${leaderId})`);
   const voters = servers
-    .filter(({ role }) => role !== 'observer')
+    .filter(isVoter)
     .map(({ id, host, electionPort }) => `server ${id} (${formatAddress({ host, port: electionPort })})`);
   const advice =
     'Start a majority of them on their data directories. If they run, check that they reach each other, with the same settings for TLS and SASL';

@@ -16,7 +16,7 @@ import { assert } from '../../base/util/assert.ts';
 import { Fifo } from '../../base/util/fifo.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { ZabContext } from '../context.ts';
-import { configText, isSameVoter, serversIn } from '../ensemble-config.ts';
+import { configText, isSameVoter, isVoter, serversIn } from '../ensemble-config.ts';
 import type { LogEntry, LogRange } from '../entry.ts';
 import type { IdentityFields, LeaderExtension } from '../extension.ts';
 import {
@@ -784,7 +784,7 @@ export class Leader {
     const { id, ensemble } = this.#ctx.config;
     const next = serversIn(text) ?? [];
     if (isSameVoter(serversIn(ensemble.text) ?? [], next, id)) return id;
-    const quorum = new QuorumRules(next.filter(({ role }) => role !== 'observer'));
+    const quorum = new QuorumRules(next.filter(isVoter));
     const ready = new Set<number | null>();
     for (const h of this.#handles.values()) {
       if (h.phase === 'active' && h.isParticipant && compareZxid(h.acked, change) >= 0) ready.add(h.serverId);
