@@ -1,5 +1,5 @@
 import type { AclEntry } from '../page-views.ts';
-import { h, table } from './dom.ts';
+import { button, h, note, table } from './dom.ts';
 
 const PERMISSIONS = [
   [1, 'read'],
@@ -29,12 +29,8 @@ export class AclField {
     'div',
     {},
     this.#rows,
-    h(
-      'button',
-      { type: 'button', onclick: () => this.#add({ scheme: 'auth', id: '', perms: 31 }).focus() },
-      'Add an entry',
-    ),
-    h('p', { class: 'soft' }, 'The scheme auth stands for the credentials in use on this page.'),
+    button('Add an entry', () => this.#add({ scheme: 'auth', id: '', perms: 31 }).focus()),
+    note('The scheme auth stands for the credentials in use on this page.'),
   );
   readonly #entries = new Map<HTMLElement, () => AclEntry>();
 

@@ -3,7 +3,7 @@ import { AccessDeniedError, fetchApi, UnreachableError } from './api.ts';
 import { showApplication } from './application.ts';
 import { showSessions, showWatches } from './clients.ts';
 import { credentialsForm, logoutButton } from './credentials.ts';
-import { fill, h } from './dom.ts';
+import { button, fill, h } from './dom.ts';
 import { momentIn } from './links.ts';
 import { showOverview } from './overview.ts';
 import { nextPoll } from './polling.ts';
@@ -70,7 +70,7 @@ async function show(): Promise<void> {
     if (signal.aborted) return;
     view.isLive = false;
     view.isUnreachable = error instanceof UnreachableError;
-    const again = h('button', { type: 'button', onclick: () => void show() }, 'Try again');
+    const again = button('Try again', () => void show());
     fill(
       main,
       h('p', { class: 'error', role: 'alert' }, (error as Error).message),

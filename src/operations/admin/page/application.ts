@@ -1,11 +1,11 @@
 import type { DeadLetterChange } from '../page-views.ts';
 import type { LockView, RecipeList } from '../recipes/views.ts';
 import { fetchApi, requestChange } from './api.ts';
-import { fill, h } from './dom.ts';
+import { button, fill, h, soft } from './dom.ts';
 import { clock, count } from './format.ts';
 import { linkToRecipe } from './links.ts';
 import { recipeCards } from './recipe.ts';
-import { listCard, nextOf, relative, soft, statusOf, timesOf, who } from './recipe-parts.ts';
+import { listCard, nextOf, relative, statusOf, timesOf, who } from './recipe-parts.ts';
 
 /* The application's queues, schedules, locks and maps. */
 
@@ -59,13 +59,7 @@ export async function showApplication(
     timer = setTimeout(reload, TYPING);
   });
   const title = kind === '' ? h('h1', {}, 'Application') : h('h1', {}, soft(`${kind} `), path);
-  const tools = h(
-    'div',
-    { class: 'row tools' },
-    placeholder !== undefined && filter,
-    h('button', { type: 'button', onclick: reload }, 'Refresh'),
-    state,
-  );
+  const tools = h('div', { class: 'row tools' }, placeholder !== undefined && filter, button('Refresh', reload), state);
   fill(main, title, tools, cards);
 }
 

@@ -2,14 +2,14 @@ import type { PageChange, Znode } from '../page-views.ts';
 import { AclField, aclTable, OPEN } from './acl.ts';
 import { base64, requestChange, UnreachableError } from './api.ts';
 import { DataField } from './data-field.ts';
-import { fill, h } from './dom.ts';
+import { button, fill, h } from './dom.ts';
 import { bestFormat, bytesOf, shown } from './format.ts';
 import { linkTo } from './links.ts';
 
 /** The definition of an edit dialog. */
 interface EditDialog {
   readonly title: string;
-  /** The label of the submit button. */
+  /** The label of the submit confirm. */
   readonly action: string;
   readonly fields: readonly HTMLElement[];
   /** The change that the fields describe, conditional on this version. Throws if a field is invalid. */
@@ -33,7 +33,7 @@ export function changeButtons(znode: Znode, signal: AbortSignal): HTMLElement[] 
     [may.delete, 'Delete', () => deleteDialog(znode)],
   ];
   return editings.flatMap(([isOffered, text, editing]) =>
-    isOffered ? [h('button', { type: 'button', onclick: () => open(editing(), znode, signal) }, text)] : [],
+    isOffered ? [button(text, () => open(editing(), znode, signal))] : [],
   );
 }
 
@@ -118,11 +118,11 @@ function open(
   let { version = 0 } = from;
   let czxid = conflict && stat?.czxid;
   const message = h('div', { role: 'alert' });
-  const button = h('button', { class: 'main' }, action);
-  const cancel = h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel');
+  const confirm = h('button', { class: 'main' }, action);
+  const cancel = button('Cancel', () => dialog.close());
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    button.disabled = true;
+    confirm.disabled = true;
     try {
       const changed = await requestChange({ ...change(version), czxid }, leaving.signal);
       if (changed.znode === undefined) {
@@ -135,12 +135,12 @@ function open(
       version = itsVersion;
       czxid = znode.stat?.czxid;
       fill(message, h('p', { class: 'warn' }, `Another client has changed the znode. Version ${version} is:`), now);
-      fill(button, `${action} anyway`);
+      fill(confirm, `${action} anyway`);
     } catch (error) {
       const outcome = error instanceof UnreachableError && ' The outcome is unknown: check the znode.';
       if (!leaving.signal.aborted) fill(message, h('p', { class: 'bad' }, (error as Error).message, outcome));
     } finally {
-      button.disabled = false;
+      confirm.disabled = false;
     }
   };
   const form = h(
@@ -149,7 +149,7 @@ function open(
     h('h2', { id: 'editing' }, title),
     ...fields,
     message,
-    h('div', { class: 'row' }, button, cancel),
+    h('div', { class: 'row' }, confirm, cancel),
   );
   const leaving = new AbortController();
   const close = (): void => {

@@ -1,6 +1,6 @@
 import type { ChildView, Znode } from '../page-views.ts';
 import { fetchApi } from './api.ts';
-import { fill, h } from './dom.ts';
+import { fill, h, soft } from './dom.ts';
 import { bytes, count } from './format.ts';
 import { atParameter, linkTo, type Moment } from './links.ts';
 
@@ -91,7 +91,7 @@ export class ChildList {
   }
 
   #row(path: string, text: string, about?: string): HTMLElement {
-    const details = about !== undefined && h('span', { class: 'soft' }, about);
+    const details = about !== undefined && soft(about);
     return h('li', {}, h('a', { href: linkTo(path, this.#at) }, h('span', {}, text), details));
   }
 }

@@ -1,6 +1,6 @@
 import type { SessionView } from '../page-views.ts';
 import { fetchApi } from './api.ts';
-import { card, fill, h, table } from './dom.ts';
+import { card, fill, h, note, soft, table } from './dom.ts';
 import { count, counted } from './format.ts';
 import { linkTo } from './links.ts';
 
@@ -26,8 +26,6 @@ interface Watches {
 
 const pathLink = (path: string): HTMLElement => h('a', { href: linkTo(path) }, path);
 
-const note = (text: string): HTMLElement => h('p', { class: 'soft' }, text);
-
 /** Collapses a list of more than three items, which are the first of `total`. */
 function lines(items: readonly HTMLElement[], total = items.length): HTMLElement {
   const list = items.map((item) => h('div', {}, item));
@@ -41,7 +39,7 @@ function holderOf({ isInProcess, openedAt, client }: SessionView, all: Sessions)
   if (client !== undefined) return `${client.remote}${client.isSecure ? ' (TLS)' : ''}`;
   if (openedAt !== undefined && openedAt !== all.server) return `opened at server ${openedAt}`;
   const absence = all.isOnlyServer ? 'no connection' : 'not at this server';
-  return h('span', { class: 'soft' }, all.seesClients ? absence : 'hidden');
+  return soft(all.seesClients ? absence : 'hidden');
 }
 
 export async function showSessions(main: HTMLElement, signal: AbortSignal): Promise<void> {

@@ -1,5 +1,5 @@
 import { credentials } from './api.ts';
-import { h } from './dom.ts';
+import { button, h } from './dom.ts';
 
 const reload = (): void => void dispatchEvent(new HashChangeEvent('hashchange'));
 
@@ -46,5 +46,5 @@ export function logoutButton(): HTMLElement | false {
     credentials.set('');
     reload();
   };
-  return credentials.get() !== '' && h('button', { type: 'button', onclick: logOut }, `Log out ${user ?? ''}`.trim());
+  return credentials.get() !== '' && button(`Log out ${user ?? ''}`.trim(), logOut);
 }

@@ -1,4 +1,4 @@
-import { fill, h } from './dom.ts';
+import { button, fill, h } from './dom.ts';
 import { bestFormat, type DataFormat, isText } from './format.ts';
 import { compactJson, indentedJson, isJson } from './json-text.ts';
 
@@ -14,13 +14,10 @@ export class DataField {
 
   constructor(data: Uint8Array) {
     const forms = ['text', 'json', 'hex'] as const;
-    this.#buttons = forms.map((form) => [
-      form,
-      h('button', { type: 'button', onclick: () => this.#change(form) }, form),
-    ]);
+    this.#buttons = forms.map((form) => [form, button(form, () => this.#change(form))]);
     fill(
       this.element,
-      h('div', { class: 'row' }, ...this.#buttons.map(([, button]) => button)),
+      h('div', { class: 'row' }, ...this.#buttons.map(([, element]) => element)),
       this.#area,
       this.#problem,
     );
@@ -52,7 +49,7 @@ export class DataField {
     this.#isCompact = form === 'json' && isJson(text) && compactJson(text) === text;
     this.#area.value = this.#isCompact ? indentedJson(text) : text;
     this.#form = form;
-    for (const [one, button] of this.#buttons) button.setAttribute('aria-pressed', String(one === form));
+    for (const [one, element] of this.#buttons) element.setAttribute('aria-pressed', String(one === form));
   }
 }
 

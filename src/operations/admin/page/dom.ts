@@ -32,3 +32,10 @@ export function table(heads: readonly string[], rows: readonly (readonly Child[]
 
 export const card = (title: string, ...children: readonly Child[]): HTMLElement =>
   h('section', { class: 'card' }, h('h2', {}, title), ...children);
+
+export const button = (text: string, onclick: () => void): HTMLButtonElement =>
+  h('button', { type: 'button', onclick }, text);
+
+export const soft = (text: string): HTMLElement => h('span', { class: 'soft' }, text);
+
+export const note = (text: string): HTMLElement => h('p', { class: 'soft' }, text);

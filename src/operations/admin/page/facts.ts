@@ -1,4 +1,4 @@
-import { h } from './dom.ts';
+import { h, soft } from './dom.ts';
 
 /** An entry of a description list. */
 export type Fact = readonly [name: string, value: HTMLElement | string, isWide?: boolean];
@@ -6,7 +6,7 @@ export type Fact = readonly [name: string, value: HTMLElement | string, isWide?:
 export const factElement = ([name, value, isWide]: Fact): HTMLElement =>
   h('div', { class: isWide === true && 'wide' }, h('dt', {}, name), h('dd', {}, value));
 
-export const unknown = (): HTMLElement => h('span', { class: 'soft' }, 'unknown');
+export const unknown = (): HTMLElement => soft('unknown');
 
 export const factCard = (...facts: Fact[]): HTMLElement =>
   h('section', { class: 'card' }, h('dl', { class: 'facts' }, ...facts.map(factElement)));

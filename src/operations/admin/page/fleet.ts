@@ -1,5 +1,5 @@
 import type { DecisionView, FleetView, InstanceView } from '../page-views.ts';
-import { card, fill, h, table } from './dom.ts';
+import { card, fill, h, soft, table } from './dom.ts';
 import { type Fact, factElement, unknown } from './facts.ts';
 import { time } from './format.ts';
 
@@ -77,7 +77,7 @@ function instanceTable({ instances, leaderId }: FleetView, ownId: number): HTMLE
     .map((instance) => {
       const { id, address, role, isSpare } = instance;
       return [
-        h('span', {}, h('strong', {}, id), id === ownId && h('span', { class: 'soft' }, ' (this)')),
+        h('span', {}, h('strong', {}, id), id === ownId && soft(' (this)')),
         id === leaderId ? `${role}, leader` : isSpare ? `${role}, spare` : role,
         healthOf(instance),
         address ?? unknown(),
@@ -98,7 +98,7 @@ function healthOf({ problems, cutOffFrom }: InstanceView): HTMLElement {
 }
 
 function decisionList(decisions: readonly DecisionView[]): HTMLElement {
-  if (decisions.length === 0) return h('span', { class: 'soft' }, 'None that this instance knows of.');
+  if (decisions.length === 0) return soft('None that this instance knows of.');
   const entries = decisions.flatMap(({ time: at, leaderId, text, failure }) => [
     h('dt', {}, `${time(at)}, leader ${leaderId}`),
     h('dd', {}, text, failure !== undefined && h('div', { class: 'bad' }, `failed: ${failure}`)),

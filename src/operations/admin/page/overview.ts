@@ -1,6 +1,6 @@
 import type { MemberView, Metrics, Overview } from '../page-views.ts';
 import { fetchApi } from './api.ts';
-import { card, fill, h, table } from './dom.ts';
+import { card, fill, h, note, soft, table } from './dom.ts';
 import { type Fact, factElement, unknown } from './facts.ts';
 import { FleetCards } from './fleet.ts';
 import { bytes, count, duration } from './format.ts';
@@ -50,8 +50,7 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
     else fill(members, memberTable(now));
     fill(health, !isFleet && factElement(['failures tolerated', toleranceOf(now)]), ...dataFacts(now).map(factElement));
     fill(facts, ...serverFacts(now).map(factElement));
-    if (metrics === null)
-      charts.element.replaceWith(h('p', { class: 'soft' }, 'Only super users can see the metrics of this server.'));
+    if (metrics === null) charts.element.replaceWith(note('Only super users can see the metrics of this server.'));
     else charts.add({ id, time, metrics });
     await nextPoll();
   }
@@ -86,8 +85,7 @@ const dataFacts = (now: Overview): Fact[] => [
   ['ensemble identity', now.ensembleId === null ? noIdentity(now) : h('code', {}, now.ensembleId)],
 ];
 
-const noIdentity = ({ mode }: Overview): HTMLElement =>
-  mode === null ? unknown() : h('span', { class: 'soft' }, 'none');
+const noIdentity = ({ mode }: Overview): HTMLElement => (mode === null ? unknown() : soft('none'));
 
 function toleranceOf({ tolerated: { least, most } }: Overview): HTMLElement {
   if (most < 0) return h('span', { class: 'bad' }, 'none: no quorum');

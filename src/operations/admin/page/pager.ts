@@ -1,5 +1,5 @@
 import type { Page } from '../recipes/views.ts';
-import { h } from './dom.ts';
+import { h, soft } from './dom.ts';
 import { count } from './format.ts';
 
 /** The URLs of the pages that can be reached from the current one. */
@@ -10,7 +10,7 @@ export function withPager(card: HTMLElement, { total, offset, items }: Page<unkn
   if (items.length >= total) return card;
   const end = offset + items.length;
   const link = (text: keyof PageLinks, isEnabled: boolean): HTMLElement =>
-    isEnabled ? h('a', { href: links[text] }, text) : h('span', { class: 'soft' }, text);
+    isEnabled ? h('a', { href: links[text] }, text) : soft(text);
   card.append(
     h(
       'div',

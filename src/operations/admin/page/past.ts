@@ -1,6 +1,6 @@
 import type { HistoryEntry, HistoryView } from '../page-views.ts';
 import { fetchApi, UnreachableError } from './api.ts';
-import { fill, h, table } from './dom.ts';
+import { button, fill, h, note, table } from './dom.ts';
 import { bestFormat, bytesOf, count, counted, time } from './format.ts';
 import { linkTo, type Moment } from './links.ts';
 
@@ -21,7 +21,7 @@ export async function fillSlider(
   };
   const transaction = at?.zxid === undefined ? '' : `, after ${at.zxid}`;
   const label = h('output', { for: 'time' }, at === undefined ? 'now' : time(at.time) + transaction);
-  const back = at !== undefined && h('button', { type: 'button', onclick: () => go(undefined) }, 'Back to now');
+  const back = at !== undefined && button('Back to now', () => go(undefined));
   // A past tree must be marked as such even if there is no slider.
   if (back) fill(row, label, back);
   const range = await fetchApi<{ time: number | null; now: number }>('beginning', {}, signal).catch(() => undefined);
@@ -42,7 +42,7 @@ export async function fillSlider(
 }
 
 export async function fillHistory(element: HTMLElement, path: string, signal: AbortSignal): Promise<void> {
-  fill(element, h('p', { class: 'soft' }, 'reading the log …'));
+  fill(element, note('reading the log …'));
   try {
     const { total, changes, isHidden } = await fetchApi<HistoryView>('history', { path }, signal);
     const rows = changes.map((change) => [

@@ -1,11 +1,11 @@
 import type { DeadLetterChange } from '../page-views.ts';
 import type { ElementView, ListName, Match, QueueView } from '../recipes/views.ts';
-import { card, fill, h } from './dom.ts';
+import { button, card, fill, h, soft } from './dom.ts';
 import { type Fact, factCard, factElement } from './facts.ts';
 import { count } from './format.ts';
 import { linkTo, linkToRecipe } from './links.ts';
 import { withPager } from './pager.ts';
-import { excerpt, listCard, relative, soft } from './recipe-parts.ts';
+import { excerpt, listCard, relative } from './recipe-parts.ts';
 import { stackTrace } from './stack-trace.ts';
 
 /* The page of one queue. */
@@ -150,7 +150,6 @@ function lettersCard({ queue: { letters }, now, linkWith, buttonsOf }: QueuePage
 /** A discard loses the element, so it needs a second click. */
 function letterButtons(change: (kind: DeadLetterChange['kind']) => Promise<void>): HTMLElement {
   const cell = h('div', { class: 'whole' });
-  const button = (text: string, onclick: () => void): HTMLElement => h('button', { type: 'button', onclick }, text);
   const submit = (kind: DeadLetterChange['kind']): void => {
     fill(cell, soft('…'));
     change(kind).catch((error: Error) => offer(error.message));

@@ -1,12 +1,10 @@
 import type { ContenderView, Excerpt, RunView, ScheduleView, Some } from '../recipes/views.ts';
-import { card, h, table } from './dom.ts';
+import { card, h, soft, table } from './dom.ts';
 import { bytes, count, duration, time } from './format.ts';
 
 /* What the list of recipes and the pages of single ones both show. */
 
 type Cells = Parameters<typeof table>[1][number];
-
-export const soft = (text: string): HTMLElement => h('span', { class: 'soft' }, text);
 
 /** A time as its distance from `now`, with the exact one as a tooltip. */
 export function relative(at: number | null | undefined, now: number): HTMLElement {

@@ -1,12 +1,12 @@
 import type { DeadLetterChange } from '../page-views.ts';
 import type { ContenderView, MapView, RecipeView, ScheduleView, Some } from '../recipes/views.ts';
 import { fetchApi } from './api.ts';
-import { h } from './dom.ts';
+import { h, soft } from './dom.ts';
 import { factCard } from './facts.ts';
 import { duration, time } from './format.ts';
 import { linkTo } from './links.ts';
 import { queueCards } from './queue.ts';
-import { excerpt, listCard, nextOf, relative, soft, statusOf, timesOf, who } from './recipe-parts.ts';
+import { excerpt, listCard, nextOf, relative, statusOf, timesOf, who } from './recipe-parts.ts';
 import { stackTrace } from './stack-trace.ts';
 
 /* The page of one recipe. */

@@ -4,7 +4,7 @@ import { AccessDeniedError, credentials, fetchApi, UnreachableError } from './ap
 import { changeButtons } from './changes.ts';
 import { ChildList } from './children.ts';
 import { credentialsForm } from './credentials.ts';
-import { card, fill, h, table } from './dom.ts';
+import { button, card, fill, h, note, soft, table } from './dom.ts';
 import { bestFormat, bytes, bytesOf, count, counted, type DataFormat, shown, time } from './format.ts';
 import { atParameter, linkTo, type Moment } from './links.ts';
 import { fillHistory, fillSlider } from './past.ts';
@@ -17,7 +17,7 @@ export async function showTree(
   at: Moment | undefined,
 ): Promise<void> {
   const slider = h('div', { class: 'row' });
-  const body = h('div', {}, h('p', { class: 'soft' }, at === undefined ? 'loading …' : 'rebuilding the tree …'));
+  const body = h('div', {}, note(at === undefined ? 'loading …' : 'rebuilding the tree …'));
   fill(main, h('h1', {}, ...crumbs(path, at)), slider, body);
   void fillSlider(slider, path, at, signal);
   let znode: Znode;
@@ -69,15 +69,15 @@ function detailsOf(znode: Znode, at: Moment | undefined): HTMLElement[] {
 }
 
 function dataCard(data: string | null, size: number): HTMLElement {
-  if (data === null) return card('Data', h('p', { class: 'soft' }, 'none'));
+  if (data === null) return card('Data', note('none'));
   const raw = bytesOf(data);
   const text = h('pre', { tabindex: 0 });
   const forms: DataFormat[] = ['text', 'json', 'hex'];
-  const buttons = forms.map((form) => h('button', { type: 'button', onclick: () => choose(form) }, form));
+  const buttons = forms.map((form) => button(form, () => choose(form)));
   const choose = (form: DataFormat): void => {
     fill(text, shown(raw, form));
     text.className = form;
-    for (const [i, button] of buttons.entries()) button.setAttribute('aria-pressed', String(forms[i] === form));
+    for (const [i, element] of buttons.entries()) element.setAttribute('aria-pressed', String(forms[i] === form));
   };
   choose(bestFormat(raw));
   const truncated = size > raw.length && `Only the first ${count(raw.length)} of ${counted(size, 'byte')} are shown.`;
@@ -89,7 +89,7 @@ function dataCard(data: string | null, size: number): HTMLElement {
 function changesOf(znode: Znode, signal: AbortSignal): HTMLElement[] {
   if (znode.may === undefined) return [];
   const buttons = changeButtons(znode, signal);
-  const none = buttons.length === 0 && h('span', { class: 'soft' }, 'These credentials permit no change here.');
+  const none = buttons.length === 0 && soft('These credentials permit no change here.');
   const who = h(
     'details',
     {},
