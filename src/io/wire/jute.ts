@@ -314,6 +314,6 @@ export class JuteReader {
 /** Like `r.long()`, for a zxid. */
 export const readZxid = (r: JuteReader): Long => makeZxid(r.int(), r.int());
 
-/** These two are the element codecs of a vector<ustring> without nulls. */
+/** `readText` and `writeText` are the codec of each element in a vector<ustring> without nulls. */
 export const readText = (r: JuteReader): string => r.text();
 export const writeText = (w: JuteWriter, text: string): void => w.string(text);

@@ -7,7 +7,7 @@ import { type CallerId, link, linkAt, ownLink, read, statOf } from './ids.ts';
 import { type ElementName, entryPrefix, tagsOf } from './layout.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
 
-/** An element that leaves the path `from`. */
+/** An element that leaves the path `from` for a numbered path that begins with `prefix`. */
 interface Departure {
   readonly from: string;
   readonly prefix: string;

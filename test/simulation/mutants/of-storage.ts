@@ -91,7 +91,7 @@ export const storageMutants: readonly Mutant[] = [
     name: 'checksums of log records are not checked',
     why: 'a corrupt record is not a transaction (docs/internals/protocol/files.md#transaction-log)',
     file: 'src/io/wire/txnlog.ts',
-    find: "if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a checksum mismatch';",
+    find: "if (readInt(b, at) !== 0 || readInt(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a checksum mismatch';",
     replace: '',
     seeds: 10,
     plan: 'bit-rot',

@@ -9,7 +9,7 @@ import { linkTo } from './links.ts';
 /** The definition of an edit dialog. */
 interface EditDialog {
   readonly title: string;
-  /** The label of the submit confirm. */
+  /** The label of the submit button. */
   readonly action: string;
   readonly fields: readonly HTMLElement[];
   /** The change that the fields describe, conditional on this version. Throws if a field is invalid. */
