@@ -16,8 +16,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the queue may have changed since its elements were counted',
     rule: 'queue',
     file: 'src/recipes/queues/puts.ts',
-    find: 'data: null, version };',
-    replace: 'data: null };',
+    find: 'data: null, version }] };',
+    replace: 'data: null }] };',
     seeds: 10,
   },
   {

@@ -25,7 +25,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the change of another client since the read is lost',
     plan: 'recipes',
     file: 'src/recipes/values/updates.ts',
-    find: 'version: version === MISSING ? 0 : version }',
+    find: 'version: version === MISSING ? 0 : (version ?? -1) }',
     replace: 'version: version === MISSING ? 0 : first.write.version }',
     seeds: 40,
   },
