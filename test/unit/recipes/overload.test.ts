@@ -64,7 +64,7 @@ describe.each(PLACES)('%s', (_place, open) => {
     const failures: unknown[] = [];
     group.on('failed', (error) => failures.push(error));
     flood(busy);
-    const written = await sim.run(SharedMap.open(other, '/map', options));
+    const written = await sim.run(SharedMap.open(other, '/map', { codec: int }));
     await sim.run(Promise.all([new SharedValue(other, '/value', options).set(7), written.set('key', 7)]));
     new Membership(other, '/group', 'a');
     await sim.advance(1000);
