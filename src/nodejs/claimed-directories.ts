@@ -1,6 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { ZabError } from '../base/model/errors.ts';
 import { acrossCopies } from '../base/util/across-copies.ts';
+import { orElse } from '../base/util/exceptions.ts';
 import { monotonicNow, setTimeout } from '../base/util/host-timers.ts';
 import { loggerOf } from '../client/session/logging.ts';
 import type { Logger, ObjectLogger } from '../seams/logger.ts';
@@ -74,10 +75,4 @@ const adviceFor = (dataDir: string): string =>
   'If this code runs more than once, as after a hot reload or in several bundles, share the first call: ' +
   '`await (globalThis.ensemble ??= createEnsembleNode(options))`. To replace the node, call its shutdown() first';
 
-export function realPath(path: string): string {
-  try {
-    return realpathSync.native(path);
-  } catch {
-    return path;
-  }
-}
+export const realPath = (path: string): string => orElse(() => realpathSync.native(path), path);

@@ -1,4 +1,5 @@
 import { freemem, homedir, hostname, release, totalmem, type, userInfo } from 'node:os';
+import { orElse } from '../base/util/exceptions.ts';
 
 /**
  * Properties of the machine and the user for the four-letter word `envi`. They use ZooKeeper's names where the meaning
@@ -18,16 +19,8 @@ export function hostEnvironment(): [name: string, value: string][] {
     ['os.memory.free', () => megabytes(freemem())],
     ['os.memory.total', () => megabytes(totalmem())],
   ];
-  return properties.map(([name, read]) => [name, orUnavailable(read)]);
+  // ZooKeeper also reports `<NA>` if the user has no name or the directory no longer exists.
+  return properties.map(([name, read]) => [name, orElse(read, '<NA>')]);
 }
 
 const megabytes = (bytes: number): string => `${Math.floor(bytes / 0x100000)}MB`;
-
-/** Returns `<NA>`, as ZooKeeper does, if the user has no name or the directory no longer exists. */
-function orUnavailable(read: () => string): string {
-  try {
-    return read();
-  } catch {
-    return '<NA>';
-  }
-}

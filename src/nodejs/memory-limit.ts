@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
+import { orUndefined } from '../base/util/exceptions.ts';
 
 const UNLIMITED = Number.POSITIVE_INFINITY;
 
@@ -23,7 +24,7 @@ const HOST: LimitSources = {
  * above the mounted part of the hierarchy.
  */
 export function memoryLimit(sources: LimitSources = HOST): number {
-  const read = (path: string): string => attempt(() => sources.read(path)) ?? '';
+  const read = (path: string): string => orUndefined(() => sources.read(path)) ?? '';
   const valuesOf = (groups: string[], file: string) => groups.map((group) => bytesOf(read(`${group}/${file}`)));
   const { v1, v2 } = visibleGroups(read('/proc/self/cgroup'), read('/proc/self/mountinfo'));
 
@@ -32,11 +33,11 @@ export function memoryLimit(sources: LimitSources = HOST): number {
   // This figure includes the ancestors that a container cannot see.
   const inherited = charged.map((group) => /^hierarchical_memory_limit (\d+)$/m.exec(read(`${group}/memory.stat`)));
   // libuv reports the soft limit of v1 too. That is a reservation, which a process can exceed for as long as it likes.
-  const constrained = bytesOf(attempt(() => sources.constrained()));
+  const constrained = bytesOf(orUndefined(() => sources.constrained()));
   const isReservation = valuesOf([...v1.own, ...v1.above], 'memory.soft_limit_in_bytes').includes(constrained);
 
   return Math.min(
-    bytesOf(attempt(() => sources.machine())),
+    bytesOf(orUndefined(() => sources.machine())),
     isReservation ? UNLIMITED : constrained,
     ...valuesOf(charged, 'memory.limit_in_bytes'),
     ...inherited.map((match) => bytesOf(match?.[1])),
@@ -98,12 +99,4 @@ const unescaped = (field: string): string =>
 function bytesOf(value: string | number | undefined): number {
   const bytes = Number(value);
   return Number.isSafeInteger(bytes) && bytes > 0 ? bytes : UNLIMITED;
-}
-
-function attempt<T>(ask: () => T): T | undefined {
-  try {
-    return ask();
-  } catch {
-    return undefined;
-  }
 }

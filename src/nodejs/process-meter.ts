@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { counter, type Family, gauge, type Labels } from '../base/metrics/families.ts';
+import { orUndefined } from '../base/util/exceptions.ts';
 import type { ProcessMeter } from '../seams/process-meter.ts';
 import { StallMeter } from './stall-meter.ts';
 
@@ -51,18 +52,10 @@ const labelled = (name: string, values: readonly (readonly [Labels, number])[]):
 });
 
 function openFiles(): number | undefined {
-  return tryRead(() => readdirSync('/proc/self/fd').length);
+  return orUndefined(() => readdirSync('/proc/self/fd').length);
 }
 
 function maxOpenFiles(): number | undefined {
-  const [, limit] = tryRead(() => /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))) ?? [];
+  const [, limit] = orUndefined(() => /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))) ?? [];
   return limit === undefined ? undefined : Number(limit);
-}
-
-function tryRead<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
 }

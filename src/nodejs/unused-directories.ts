@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { acrossCopies } from '../base/util/across-copies.ts';
+import { orElse } from '../base/util/exceptions.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Transport } from '../seams/transport.ts';
 import type { NodePlan } from '../server/options/plan.ts';
@@ -71,10 +72,5 @@ export function withDirectoryCheck({ options, resolved }: NodePlan): ResolvedOpt
   return { ...resolved, transport: Object.create(resolved.transport, { open: { value: open } }) };
 }
 
-function holdsHistory(directory: string): boolean {
-  try {
-    return readdirSync(join(directory, 'version-2')).some((name) => HISTORY_FILE.test(name));
-  } catch {
-    return false;
-  }
-}
+const holdsHistory = (directory: string): boolean =>
+  orElse(() => readdirSync(join(directory, 'version-2')).some((name) => HISTORY_FILE.test(name)), false);

@@ -13,6 +13,7 @@ export * from './map/index.ts';
 export * from './mirror/index.ts';
 export * from './partitioner/index.ts';
 export * from './queues/index.ts';
+export type { RecipeEvents } from './runtime/events.ts';
 export type { WriteOptions } from './runtime/fence.ts';
 export * from './schedules/index.ts';
 export * from './values/index.ts';

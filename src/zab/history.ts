@@ -11,6 +11,7 @@ import {
 } from '../base/model/zxid.ts';
 import { assert, InvariantError } from '../base/util/assert.ts';
 import { Fifo } from '../base/util/fifo.ts';
+import { partitionPoint } from '../base/util/partition-point.ts';
 import { THRESHOLDS } from '../base/util/thresholds.ts';
 import { fingerprintOf, type LogEntry, memoryOf } from './entry.ts';
 import type { EmptyMode } from './extension.ts';
@@ -245,13 +246,5 @@ export class History {
 }
 
 /** Index of the first entry with a zxid above `zxid`. */
-function firstAfter(list: Fifo<LogEntry>, zxid: Long): number {
-  let low = 0;
-  let high = list.length;
-  while (low < high) {
-    const mid = (low + high) >>> 1;
-    if (compareZxid(list.at(mid).zxid, zxid) <= 0) low = mid + 1;
-    else high = mid;
-  }
-  return low;
-}
+const firstAfter = (list: Fifo<LogEntry>, zxid: Long): number =>
+  partitionPoint(list, (entry) => compareZxid(entry.zxid, zxid) <= 0);

@@ -17,6 +17,8 @@ export function orElse<T, Fallback>(compute: () => T, fallback: Fallback): T | F
   }
 }
 
+export const orUndefined = <T>(compute: () => T): T | undefined => orElse(compute, undefined);
+
 /** Includes the causes, because the message of a failed `fetch` alone says nothing. */
 export function messageOf(error: unknown, depth = 0): string {
   try {

@@ -92,7 +92,8 @@ export function withMethods(...methods: readonly string[]): OptionRule {
 const hasMethod = (value: unknown, method: string): boolean =>
   typeof (value as Record<string, unknown> | null | undefined)?.[method] === 'function';
 
-export const isThenable = (value: unknown): value is PromiseLike<unknown> => hasMethod(value, 'then');
+export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+  typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 
 /** Says why `value` is not an object with these methods. Undefined if it is one. */
 export function methodsProblem(value: unknown, methods: readonly string[]): string | undefined {

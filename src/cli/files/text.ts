@@ -1,5 +1,6 @@
 import { printable } from '../../base/util/printable.ts';
-import { type Acl, formatZxid, Long, Perms } from '../../index.ts';
+import { permissionsText } from '../../client/session/audit-entry.ts';
+import { type Acl, formatZxid, Long } from '../../index.ts';
 import type { Output } from '../output.ts';
 
 /* Values of logs and snapshots on one line. */
@@ -16,17 +17,6 @@ export function dataText(data: Uint8Array | null): string {
     return `base64:${Buffer.from(data).toString('base64')}`;
   }
 }
-
-export const PERMISSION_LETTERS = [
-  [Perms.CREATE, 'c'],
-  [Perms.DELETE, 'd'],
-  [Perms.READ, 'r'],
-  [Perms.WRITE, 'w'],
-  [Perms.ADMIN, 'a'],
-] as const;
-
-export const permissionsText = (perms: number): string =>
-  PERMISSION_LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join('');
 
 export const aclText = (acl: readonly Acl[]): string =>
   acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${permissionsText(perms)}`).join(',');

@@ -1,12 +1,12 @@
 import { isUtf8 } from 'node:buffer';
 import { suggestion } from '../../base/util/closest.ts';
 import { JsonLimitError, type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
+import { PERMISSION_LETTERS, permissionsText } from '../../client/session/audit-entry.ts';
 import { type Acl, formatZxid } from '../../index.ts';
 import { BUILT_IN_SCHEMES, isValidId } from '../../tree/acl.ts';
 import { PLAIN_RULES } from '../../tree/acl-schemes.ts';
 import { pathProblem } from '../../tree/paths.ts';
 import { MAX_TTL } from '../../tree/store/row.ts';
-import { PERMISSION_LETTERS, permissionsText } from '../files/text.ts';
 import { isWithin, MODES, type Mode, parentPath, type Subtree, sortedByPath, type Znode } from './subtree.ts';
 
 /* The JSON form of a subtree (docs/internals/protocol/exports.md#file-format). */

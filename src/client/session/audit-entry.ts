@@ -29,19 +29,19 @@ const TYPES: Readonly<Record<number, string>> = {
 };
 export const znodeType = (flags: number): string | undefined => TYPES[flags];
 
-const LETTERS: readonly (readonly [perm: number, letter: string])[] = [
+export const PERMISSION_LETTERS = [
   [Perms.CREATE, 'c'],
   [Perms.DELETE, 'd'],
   [Perms.READ, 'r'],
   [Perms.WRITE, 'w'],
   [Perms.ADMIN, 'a'],
-];
+] as const;
+
+export const permissionsText = (perms: number): string =>
+  PERMISSION_LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join('');
 
 /** An ACL as text. Digests are left out, because passwords can be guessed from them. */
 export const aclText = (acl: readonly Acl[]): string =>
   hideDigests(acl)
-    .map(({ scheme, id, perms }) => {
-      const letters = LETTERS.filter(([perm]) => (perms & perm) !== 0).map(([, letter]) => letter);
-      return `${scheme}:${id}:${letters.join('')}`;
-    })
+    .map(({ scheme, id, perms }) => `${scheme}:${id}:${permissionsText(perms)}`)
     .join('');

@@ -4,15 +4,7 @@ import { detached } from '../../base/util/detached.ts';
 import { parentsOf } from '../../tree/paths.ts';
 import type { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
-import {
-  existingPaths,
-  mismatchOf,
-  multiOfSets,
-  SESSION_STEPS,
-  type SetOperation,
-  type SetSteps,
-  setOne,
-} from './set.ts';
+import { existingPaths, mismatchOf, multiOfSets, type SetOperation, type SetSteps, setOne } from './set.ts';
 import { namesAttributes } from './set-attributes.ts';
 
 /** The most sets in one transaction, and its size in bytes. Every server accepts a request of that size. */
@@ -86,11 +78,17 @@ export class SetQueue {
     this.#session = session;
     this.#settler = settler;
     this.#limits = limits;
-    const steps = [...SESSION_STEPS, 'readMode' as const].map((name) => [
-      name,
-      (...args: unknown[]) => this.#pass(() => Reflect.apply(session[name], session, args)),
-    ]);
-    this.#steps = Object.fromEntries(steps);
+    this.#steps = {
+      create: (...args) => this.#pass(() => session.create(...args)),
+      setData: (...args) => this.#pass(() => session.setData(...args)),
+      multi: (...args) => this.#pass(() => session.multi(...args)),
+      exists: (...args) => this.#pass(() => session.exists(...args)),
+      getChildren: (...args) => this.#pass(() => session.getChildren(...args)),
+      getAcl: (...args) => this.#pass(() => session.getAcl(...args)),
+      readMode: (...args) => this.#pass(() => session.readMode(...args)),
+      whoAmI: (...args) => this.#pass(() => session.whoAmI(...args)),
+      sync: (...args) => this.#pass(() => session.sync(...args)),
+    };
   }
 
   /** Whether a new call must go through {@link add}. The session asks once for each call. */

@@ -18,21 +18,12 @@ import { createPath, exists } from './subtrees.ts';
  */
 
 /** The calls that the steps of a `set` use. */
-export interface SetSteps extends Pick<Session, (typeof SESSION_STEPS)[number]> {
+export interface SetSteps extends Pick<Session, Step> {
   /** Reads the {@link ZnodeMode} of a znode. Rejects with NO_NODE on Apache ZooKeeper. */
   readMode(path: string, options: CallOptions): Promise<ZnodeMode>;
 }
 
-export const SESSION_STEPS = [
-  'create',
-  'setData',
-  'multi',
-  'exists',
-  'getChildren',
-  'getAcl',
-  'whoAmI',
-  'sync',
-] as const;
+type Step = 'create' | 'setData' | 'multi' | 'exists' | 'getChildren' | 'getAcl' | 'whoAmI' | 'sync';
 
 /** A `set`, as the operation that creates its znode. */
 export type SetOperation = Extract<MultiOperation, { type: 'create' }>;

@@ -2,6 +2,7 @@ import type Long from 'long';
 import { DataError } from '../../base/model/errors.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../../base/model/records.ts';
 import { compareZxid, epochOf, followsInHistory, formatZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
+import { partitionPoint } from '../../base/util/partition-point.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Done, Recovered, RecoverySink, Storage, StorageOptions } from '../../seams/storage.ts';
 import { LogEntry } from '../../zab/entry.ts';
@@ -220,16 +221,8 @@ class MemoryStore implements Store {
 }
 
 /** Index of the first entry beyond `zxid`. */
-function firstAfter(log: readonly LogEntry[], zxid: Long): number {
-  let low = 0;
-  let high = log.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (compareZxid(log[middle].zxid, zxid) <= 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
+const firstAfter = (log: readonly LogEntry[], zxid: Long): number =>
+  partitionPoint(log, (entry) => compareZxid(entry.zxid, zxid) <= 0);
 
 function endOf({ snapshots, log }: StoredData): Long {
   const snapshot = snapshots.at(-1)?.zxid ?? ZXID_NONE;

@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { basename, dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { ZabError } from '../../base/model/errors.ts';
+import { orElse } from '../../base/util/exceptions.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
 import { lacksDescriptor } from '../../io/storage/descriptor-wait.ts';
 import { lacksSpace } from '../../io/storage/storage-error.ts';
@@ -334,13 +335,7 @@ function ownPidNamespace(): string {
     .padStart(16, '0');
 }
 
-function readOrEmpty(read: () => string): string {
-  try {
-    return read();
-  } catch {
-    return '';
-  }
-}
+const readOrEmpty = (read: () => string): string => orElse(read, '');
 
 async function isLocalDisk(directory: string): Promise<boolean> {
   if (process.platform !== 'linux') return false;

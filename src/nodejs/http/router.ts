@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { orElse } from '../../base/util/exceptions.ts';
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { laterSecretText } from '../../client/session/authentication.ts';
@@ -95,13 +96,7 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
   };
 }
 
-function decoded(path: string): string | undefined {
-  try {
-    return decodeURIComponent(path);
-  } catch {
-    return undefined;
-  }
-}
+const decoded = (path: string): string | undefined => orElse(() => decodeURIComponent(path), undefined);
 
 const jsonRefusal = ({ status, error }: HttpRejection): HttpResponse => ({
   status,

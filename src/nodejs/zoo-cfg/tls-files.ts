@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { ZabError } from '../../base/model/errors.ts';
+import { orElse } from '../../base/util/exceptions.ts';
 import { passwordIn } from '../../base/util/text-file.ts';
 import { readKeyStore, readTrustStore } from '../../io/tls/key-store.ts';
 import type { StoreSettings, TlsSettings } from '../../operations/zoo-cfg/draft.ts';
@@ -89,7 +90,8 @@ export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<Q
   const files = [keyStore, trustStore].flatMap(({ location, passwordPath }) => [location, passwordPath]);
   const state = (): string => files.map((file) => (file === undefined ? '' : stampOf(file))).join();
   // Taken before reading, so that a file that changes in between is read again.
-  let last = settings.reload ? initialState(state) : '';
+  // If a file is inaccessible, reading it fails next, with an error that names its key.
+  let last = settings.reload ? orElse(state, '') : '';
   let options = readTlsFiles(settings, prefix);
   if (!settings.reload) return options;
   let failure: { readonly state: string; readonly retryAt: number; readonly error: unknown } | undefined;
@@ -106,15 +108,6 @@ export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<Q
     last = now;
     return options;
   };
-}
-
-/** If a file is inaccessible, reading it fails next, with an error that names its key. */
-function initialState(state: () => string): string {
-  try {
-    return state();
-  } catch {
-    return '';
-  }
 }
 
 function stampOf(file: string): string {

@@ -1,15 +1,15 @@
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { ZabError } from '../../base/model/errors.ts';
-import { decodeText } from '../../base/util/text-file.ts';
+import { checkedText, decodeText } from '../../base/util/text-file.ts';
 import { warnIfWeak } from '../../io/auth/secrets.ts';
 import { clientUsersFrom } from '../../operations/zoo-cfg/client-auth.ts';
 import type { ClientAuthSettings, SaslSettings, ZooCfgOptions } from '../../operations/zoo-cfg/draft.ts';
+import { JaasFile } from '../../operations/zoo-cfg/jaas.ts';
 import { quorumSaslFrom } from '../../operations/zoo-cfg/quorum-sasl.ts';
 import { parseZooCfg } from '../../operations/zoo-cfg/zoo-cfg.ts';
 import { adminTlsFromFiles } from './admin-tls.ts';
 import { loadAuthProviders } from './auth-modules.ts';
-import { fromJaasFile } from './jaas-file.ts';
 import { checkNoMemberIsLost } from './lost-members.ts';
 import { propertiesFileOf } from './properties-file.ts';
 import { secretsInFile } from './secret-file.ts';
@@ -163,5 +163,20 @@ async function mustExist({ dataDir, dataLogDir = dataDir }: ZooCfgOptions): Prom
     const found = await stat(directory).catch(() => undefined);
     if (!found?.isDirectory())
       throw new ZabError('BAD_OPTIONS', `${directory}: no such directory, and datadir.autocreate=false`);
+  }
+}
+
+/**
+ * Parses the JAAS file and returns what `read` extracts from it. Rejects with BAD_OPTIONS, with one line per error,
+ * each prefixed with the key and the file name.
+ */
+async function fromJaasFile<T>(path: string, read: (file: JaasFile) => T): Promise<T> {
+  try {
+    return read(new JaasFile(checkedText(await readFile(path))));
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const reasons = code === 'ENOENT' ? ['no such file'] : message.split('\n');
+    const lines = reasons.map((reason) => `java.security.auth.login.config=${path}: ${reason}`);
+    throw new ZabError('BAD_OPTIONS', lines.join('\n'), undefined, undefined, { cause: error });
   }
 }

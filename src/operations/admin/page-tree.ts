@@ -230,8 +230,4 @@ const childView = (name: string, stat: Stat): unknown => ({
   isEphemeral: !stat.ephemeralOwner.isZero(),
 });
 
-function base64(bytes: Uint8Array): string {
-  let text = '';
-  for (let at = 0; at < bytes.length; at += 0x2000) text += String.fromCharCode(...bytes.subarray(at, at + 0x2000));
-  return btoa(text);
-}
+const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');

@@ -1,7 +1,7 @@
+import { partitionPoint } from '../../base/util/partition-point.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Random } from '../../seams/random.ts';
-import { partitionPoint } from '../runtime/partition-point.ts';
 import type { ServiceInstance } from './service-instance.ts';
 
 /** A load-balancing strategy: picks one instance from a non-empty list that is sorted by id. */

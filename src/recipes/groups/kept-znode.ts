@@ -11,6 +11,7 @@ import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { refusal } from '../runtime/errors.ts';
+import type { RecipeEvents } from '../runtime/events.ts';
 import { confirmed, onDoubt } from '../runtime/lease.ts';
 import { checkSession } from '../runtime/options.ts';
 import { hasCode, retried } from '../runtime/retry.ts';
@@ -30,16 +31,11 @@ import { isOwnedBy, PathClaim } from './path-claim.ts';
 export type RegistrationState = 'absent' | 'registered' | 'doubtful' | 'closed';
 
 /** Events of a {@link KeptZnode}. */
-export interface RegistrationEvents {
+export interface RegistrationEvents extends RecipeEvents {
   /** The state or its reason changed. `reason` says why the znode is absent or in doubt. */
   state: [state: RegistrationState, reason: unknown];
   /** The ensemble rejected the znode. It is retried every second. */
   failed: [error: unknown];
-  /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
-   * `listenerError` of the session.
-   */
-  listenerError: [error: unknown, listener: string];
 }
 
 /** Options of {@link Registration}. */

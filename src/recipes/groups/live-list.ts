@@ -9,6 +9,7 @@ import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
+import type { RecipeEvents } from '../runtime/events.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -17,7 +18,7 @@ import { inEachSession, isTooLong } from './each-session.ts';
 import { SortedEntries } from './sorted-entries.ts';
 
 /** Events of a {@link LiveList}. */
-export interface LiveListEvents<Item> {
+export interface LiveListEvents<Item> extends RecipeEvents {
   /** The list changed. Unchanged items are the same objects as in `before`. */
   change: [items: readonly Item[], before: readonly Item[]];
   /** A znode cannot be read and is omitted from the list. */
@@ -26,11 +27,6 @@ export interface LiveListEvents<Item> {
    * The parent znode cannot be listed. It is retried every second, or every minute if the list exceeds `maxReplyBytes`.
    */
   failed: [error: unknown];
-  /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
-   * `listenerError` of the session.
-   */
-  listenerError: [error: unknown, listener: string];
 }
 
 /**

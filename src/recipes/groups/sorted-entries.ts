@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { partitionPoint } from '../runtime/partition-point.ts';
+import { partitionPoint } from '../../base/util/partition-point.ts';
 
 /** A list's record of one znode. */
 export interface ListEntry<Item> {

@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { partitionPoint } from '../runtime/partition-point.ts';
+import { partitionPoint } from '../../base/util/partition-point.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { CEILING, compare, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';

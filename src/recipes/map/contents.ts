@@ -11,7 +11,7 @@ import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { nextSlice } from '../runtime/slices.ts';
 import type { Sighting, TimeEstimate } from '../runtime/time.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
-import { type Codec, isThenable, octetsDecoder, undecodable } from '../values/codecs.ts';
+import { type Codec, octetsDecoder, undecodable } from '../values/codecs.ts';
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
@@ -402,10 +402,6 @@ export class Contents<T> {
   /** Decodes the value of an entry, and counts its memory. */
   #decoded(data: Octets | null, entry: Entry<T>): T | Binary<T> {
     const value = this.#decode(data ?? ('' as Octets));
-    if (isThenable(value)) {
-      value.then(undefined, () => {});
-      throw new TypeError('the codec is asynchronous, which a map does not support');
-    }
     const size = { data: entry.key.length, objects: ENTRY_BYTES, isOpaque: false };
     const stored = immutable(value, size);
     entry.data = size.data;

@@ -2,6 +2,7 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { isThenable } from '../../base/validation/rules.ts';
 import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import type { WaitSubject } from '../../client/kept/wait.ts';
@@ -17,6 +18,7 @@ import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
 import { withWaitOptions } from '../runtime/call.ts';
+import type { RecipeEvents } from '../runtime/events.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { recipePath } from '../runtime/options.ts';
@@ -25,7 +27,7 @@ import { timeOf } from '../runtime/time.ts';
 import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
-import { type Codec, checkedCodec, isThenable, roundTrip } from '../values/codecs.ts';
+import { type Codec, checkedCodec, roundTrip } from '../values/codecs.ts';
 import { withUnknownFields } from '../values/unknown-fields.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
@@ -57,7 +59,7 @@ export interface SharedMapOptions<T, Input = T> extends WaitOptions {
 }
 
 /** Events of a {@link SharedMap}. */
-export interface SharedMapEvents<T> {
+export interface SharedMapEvents<T> extends RecipeEvents {
   /** A key was written or deleted. The map already shows the whole transaction. */
   change: [change: MapChange<T>];
   /** An entry cannot be decoded, or the session may not read it. This replaces its `change`. */
@@ -66,11 +68,6 @@ export interface SharedMapEvents<T> {
   current: [isCurrent: boolean];
   /** Expired keys could not be deleted, for example for lack of permission. It will be retried. */
   failed: [error: unknown];
-  /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
-   * `listenerError` of the node or session that the map was opened on.
-   */
-  listenerError: [error: unknown, listener: string];
 }
 
 /**

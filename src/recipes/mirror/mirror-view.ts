@@ -7,6 +7,7 @@ import type { LongInput } from '../../base/model/zxid.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
+import type { RecipeEvents } from '../runtime/events.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { MirrorChange } from './tree-copy.ts';
 
@@ -17,7 +18,7 @@ import type { MirrorChange } from './tree-copy.ts';
 export type SubtreeReader = Omit<TreeReader, 'getAcl'>;
 
 /** Events of a {@link TreeMirror}. */
-export interface MirrorEvents {
+export interface MirrorEvents extends RecipeEvents {
   /** A znode changed. The complete new state is already readable. */
   change: [change: MirrorChange];
   /** The mirror became current, or was disconnected and now serves its last state. */
@@ -27,11 +28,6 @@ export interface MirrorEvents {
    * exceeds `maxReplyBytes`, which stops the mirror.
    */
   unreadable: [error: ZabError];
-  /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
-   * `listenerError` of the session.
-   */
-  listenerError: [error: unknown, listener: string];
 }
 
 /**

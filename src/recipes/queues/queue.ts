@@ -14,6 +14,7 @@ import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { type CallSubject, withWaitOptions } from '../runtime/call.ts';
+import type { RecipeEvents } from '../runtime/events.ts';
 import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
@@ -98,7 +99,7 @@ export interface PutWithIdOptions extends PutOptions {
 }
 
 /** Events of a {@link Queue}. */
-export interface QueueEvents {
+export interface QueueEvents extends RecipeEvents {
   /** An element was dead-lettered because the codec cannot decode it. See `unreadableTimeout`. */
   unreadable: [error: ZabError];
   /** A worker's attempt failed: its handler threw, timed out or was interrupted, or the element was not removed. */
@@ -107,11 +108,6 @@ export interface QueueEvents {
   deadLetter: [
     letter: { readonly id: string; readonly callerId?: string; readonly attempts: number; readonly error: string },
   ];
-  /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
-   * `listenerError` of the session.
-   */
-  listenerError: [error: unknown, listener: string];
 }
 
 /** The number of elements in each state. */
@@ -519,17 +515,6 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     return this.#checking.done;
   }
 }
-markWrites(
-  Queue.prototype,
-  'put',
-  'putAll',
-  'tryPut',
-  'remove',
-  'take',
-  'takeAll',
-  'tryTake',
-  'run',
-  'retry',
-  'discard',
-  'restore',
-);
+markWrites(Queue.prototype, 'put', 'putAll', 'tryPut', 'remove', 'retry', 'discard', 'restore');
+// Taking an element writes its claim.
+markWrites(Queue.prototype, 'take', 'takeAll', 'tryTake', 'run');

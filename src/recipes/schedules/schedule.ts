@@ -12,6 +12,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { Election, type Term } from '../locks/election.ts';
 import { checkedRetries, checkedTimeout } from '../runtime/attempts.ts';
 import { withWaitOptions } from '../runtime/call.ts';
+import type { RecipeEvents } from '../runtime/events.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
 import { recipePath } from '../runtime/options.ts';
@@ -70,7 +71,7 @@ export interface CronScheduleOptions extends Omit<ScheduleOptions, 'every' | 'of
 }
 
 /** Events of a {@link Schedule}. */
-export interface ScheduleEvents {
+export interface ScheduleEvents extends RecipeEvents {
   /** An attempt in this process threw or timed out. Attempts are numbered from 1. Without a listener it is logged. */
   failed: [error: unknown, due: Date, attempt: number];
   /**
@@ -80,11 +81,6 @@ export interface ScheduleEvents {
   interrupted: [run: ScheduledRun];
   /** This process has recorded that the job was not started for the times from `due` to `lastDue`. */
   missed: [run: ScheduledRun];
-  /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
-   * `listenerError` of the session.
-   */
-  listenerError: [error: unknown, listener: string];
 }
 
 const OPTIONS = ['every', 'offset', 'cron', 'timeZone', 'attempts', 'backoff', 'timeout', 'keep', 'label', 'clock'];

@@ -3,6 +3,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import { isAscii, type Octets, octetsToBytes } from '../../base/util/bytes.ts';
 import { messageOf, orElse } from '../../base/util/exceptions.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
+import { isThenable } from '../../base/validation/rules.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
@@ -90,15 +91,11 @@ export function json(validator?: StandardSchema<unknown> | ((value: unknown) => 
   const isSchema = isStandardSchema(validator);
   if (!isSchema && typeof validator !== 'function')
     throw badArgument(`json() takes a Standard Schema or a function, not ${show(validator)}`);
-  const check = (value: unknown): unknown => {
-    if (isSchema) return validated(validator, value);
-    const result = validator(value);
-    return isThenable(result) ? result.then((later) => definite(later, value)) : definite(result, value);
-  };
+  const check = (value: unknown): unknown =>
+    isSchema ? validated(validator, value) : definite(validator(value), value);
   const encode = (value: unknown): string => {
     const written = losslessJson(value);
-    const output = ignoreRejection(check(JSON.parse(written)));
-    return isThenable(output) ? written : withDefaults(check, written, output).data;
+    return withDefaults(check, written, check(JSON.parse(written))).data;
   };
   const decode = (data: Uint8Array): unknown => check(parse(data));
   return withTraits({ check }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
@@ -143,9 +140,6 @@ export const long: Codec<number> = plain<number>({
   },
 });
 
-export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
-  typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
-
 function checkedBytes(value: Uint8Array): Uint8Array {
   if (!(value instanceof Uint8Array)) throw new TypeError(`${show(value)} is not a Uint8Array`);
   return value;
@@ -184,7 +178,7 @@ const RETURN_THE_VALUE = 'it must return the value, and throw if that is invalid
 
 /** Refuses the verdict of a predicate, and the result of an assertion. */
 function definite(value: unknown, parsed: unknown): unknown {
-  if (value !== undefined && (typeof value !== 'boolean' || value === parsed)) return value;
+  if (value !== undefined && (typeof value !== 'boolean' || value === parsed)) return synchronous(value);
   throw new TypeError(`the check of json() returned ${value}: ${RETURN_THE_VALUE}`);
 }
 
@@ -192,7 +186,7 @@ function definite(value: unknown, parsed: unknown): unknown {
 function decodedBy<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array): T {
   const value = codec.decode(data);
   if (value === undefined) throw new TypeError(`the codec decoded it as undefined: ${RETURN_THE_VALUE}`);
-  return value;
+  return synchronous(value);
 }
 
 /** Whether this is `json` with a schema or a check, which can omit fields of the data. */
@@ -227,12 +221,12 @@ export function roundTrip<T, Input>(codec: Codec<T, Input>, value: Input, path: 
 function verified<T>(codec: Codec<T, never>, data: Uint8Array | string, path: string): Stored<T> {
   let value: T;
   try {
-    value = ignoreRejection(decodedBy(codec, bytesOf(data)));
+    value = decodedBy(codec, bytesOf(data));
   } catch (cause) {
     throw unstorable(path, `readers would reject it: ${reasonOf(cause)}`, cause);
   }
   const { check } = traitsOf(codec);
-  if (check === undefined || typeof data !== 'string' || isThenable(value)) return { value, data };
+  if (check === undefined || typeof data !== 'string') return { value, data };
   try {
     return withDefaults(check, data, value) as Stored<T>;
   } catch (cause) {
@@ -272,10 +266,11 @@ const unstorable = (path: string, reason: string, cause: unknown): ZabError =>
     cause,
   });
 
-/** An async `decode` or check reports only to readers, which await it. On writing, nothing would handle its promise. */
-function ignoreRejection<T>(value: T): T {
-  if (isThenable(value)) value.then(undefined, () => {});
-  return value;
+/** An async `decode` or check could not stop a write, and readers would get its promise. */
+function synchronous<T>(value: T): T {
+  if (!isThenable(value)) return value;
+  value.then(undefined, () => {});
+  throw new TypeError('the codec is asynchronous: do asynchronous validation before the write');
 }
 
 /** Decodes data. Throws MARSHALLING_ERROR if the codec rejects it. */

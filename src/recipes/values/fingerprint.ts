@@ -1,14 +1,11 @@
+import { orElse } from '../../base/util/exceptions.ts';
+
 /**
  * A text for comparing decoded values, which can contain what JSON lacks. It distinguishes an object of a class from
  * its JSON, and ignores the order of fields. Undefined for a value that has none, such as one with a cycle.
  */
-export function fingerprint(value: unknown): string | undefined {
-  try {
-    return JSON.stringify(value, tagged);
-  } catch {
-    return undefined;
-  }
-}
+export const fingerprint = (value: unknown): string | undefined =>
+  orElse(() => JSON.stringify(value, tagged), undefined);
 
 /** `part` is the result of `toJSON`, if the original has that method. */
 function tagged(this: Record<string, unknown>, key: string, part: unknown): unknown {

@@ -5,6 +5,7 @@ import type { ZabError } from '../../base/model/errors.ts';
 import { isLive } from '../../client/kept/session-state.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
+import type { RecipeEvents } from '../runtime/events.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { hasCode } from '../runtime/retry.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
@@ -12,18 +13,13 @@ import { ChangeDetector } from '../runtime/watches/change-detector.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 
 /** Events of a {@link LiveValue}. */
-export interface LiveValueEvents<T> {
+export interface LiveValueEvents<T> extends RecipeEvents {
   /** The value changed. Rapid changes can be coalesced into the last one. */
   change: [now: Versioned<T>];
   /** The codec cannot decode the data. `current` keeps its value until the data is valid again. */
   unreadable: [error: ZabError];
   /** Updates have stopped, because the session has ended and no other will follow. */
   end: [error: unknown];
-  /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
-   * `listenerError` of the session.
-   */
-  listenerError: [error: unknown, listener: string];
 }
 
 /** A value that a watch keeps up to date until `close()`. */

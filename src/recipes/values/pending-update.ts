@@ -1,6 +1,7 @@
 import type { Octets } from '../../base/util/bytes.ts';
+import { isThenable } from '../../base/validation/rules.ts';
 import type { CallTerms } from '../runtime/writer/write-call.ts';
-import { isThenable, type Stored } from './codecs.ts';
+import type { Stored } from './codecs.ts';
 import { type Data, octetsOf, type ValueZnode } from './value-znode.ts';
 
 /** Computes a new value from the current one. */

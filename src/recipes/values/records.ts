@@ -1,3 +1,4 @@
+import { orElse } from '../../base/util/exceptions.ts';
 import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
 import { type Codec, json, text } from './codecs.ts';
 
@@ -15,10 +16,5 @@ export const recordCodec = <T>(): Codec<T> => ({
 });
 
 /** Empty for a record that is missing or corrupt. */
-export function fieldsIn(data: string | undefined): Readonly<Record<string, unknown>> {
-  try {
-    return Object(data && parseRecord(data));
-  } catch {
-    return {};
-  }
-}
+export const fieldsIn = (data: string | undefined): Readonly<Record<string, unknown>> =>
+  orElse(() => Object(data && parseRecord(data)), {});

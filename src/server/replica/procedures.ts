@@ -2,7 +2,7 @@ import type { ProcedureCaller } from '../../api/procedures.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { copyOfLong } from '../../base/model/zxid.ts';
 import { octetsToText } from '../../base/util/bytes.ts';
-import { ExceptionThrottle, stacksOf } from '../../base/util/exceptions.ts';
+import { ExceptionThrottle, orElse, stacksOf } from '../../base/util/exceptions.ts';
 import { type JsonLimits, MAX_JSON_DEPTH, parseLimitedJson } from '../../base/util/json.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
@@ -18,6 +18,7 @@ import { ProcedureTransaction } from './procedure-transaction.ts';
 const MAX_TIME = 200;
 /** How many characters of a procedure's error are reported to its caller. */
 const MAX_REASON = 1000;
+const UNPRINTABLE = 'it threw a value that cannot be converted to a string';
 /** Keeps the parsing of any client's arguments well below `MAX_TIME`. */
 const ARGUMENT_LIMITS: JsonLimits = { depth: MAX_JSON_DEPTH, containers: 50_000, keys: 50_000 };
 
@@ -168,10 +169,5 @@ function jsonOf(what: string, value: unknown): string {
 }
 
 /** A description of any thrown value. */
-function reasonOf(thrown: unknown): string {
-  try {
-    return String(thrown instanceof Error ? thrown.message : thrown).slice(0, MAX_REASON);
-  } catch {
-    return 'it threw a value that cannot be converted to a string';
-  }
-}
+const reasonOf = (thrown: unknown): string =>
+  orElse(() => String(thrown instanceof Error ? thrown.message : thrown).slice(0, MAX_REASON), UNPRINTABLE);

@@ -66,9 +66,4 @@ export class Proposals {
 }
 
 /** Whether both have the same bytes, as far as they are known. */
-export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a === b || a.length === 0) return true;
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
-}
+export const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => a.length === 0 || Buffer.compare(a, b) === 0;

@@ -191,8 +191,8 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
       /^BAD_ARGUMENTS not-done .*a procedure name must have 1 to 100 letters/,
     );
     expect(await refusal(session.call(undefined as never))).toMatch(/^BAD_ARGUMENTS not-done/);
-    expect(await refusal(session.call('echo', 1n))).toMatch(/^BAD_ARGUMENTS not-done .*cannot be serialised as JSON/);
-    expect(await refusal(session.call('echo', () => 1))).toMatch(/^BAD_ARGUMENTS not-done .*they are a function/);
+    expect(await refusal(session.call('echo', 1n))).toMatch(/^BAD_ARGUMENTS not-done .*cannot be sent/);
+    expect(await refusal(session.call('echo', () => 1))).toMatch(/^BAD_ARGUMENTS not-done .*it is a function/);
     expect(await refusal(session.call('echo', 1, 5 as never))).toMatch(
       /^BAD_ARGUMENTS not-done .*call\(procedure, args, \{ signal \}\)/,
     );

@@ -70,8 +70,12 @@ it('arguments that are expensive to parse fail their call before the procedure r
   await rig.start(1, { procedures: { count: () => ({ result: ++calls }) } });
   const session = await (await rig.roles()).leader.openSession();
   const nested = (depth: number): unknown => JSON.parse('['.repeat(depth) + ']'.repeat(depth));
+  await expect(session.call('count', nested(1001))).rejects.toThrow(/^BAD_ARGUMENTS.*1000 levels of nesting/);
+  // Another client need not check its arguments.
+  let checks = 1;
+  const unchecked = { toJSON: () => (checks-- > 0 ? 0 : nested(1001)) };
   for (const [args, excess] of [
-    [nested(1001), '1000 levels of nesting'],
+    [unchecked, '1000 levels of nesting'],
     [Array(50_000).fill([]), '50000 lists and objects'],
     [{ ...Array(50_001).fill(0) }, '50000 different keys'],
   ] as const) {

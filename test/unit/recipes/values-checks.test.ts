@@ -127,13 +127,12 @@ describe('a check', () => {
     expect([...seen]).toEqual(['', '{"max":1}']);
   });
 
-  it('that is async reports to readers only', async () => {
+  it('that is async is refused', async () => {
     const value = new SharedValue<unknown>(session, '/async-check', {
       codec: json(async (one) => checkLimit(one)),
       initial: {},
     });
-    await sim.run(value.set({}));
-    await expect(sim.run(value.get().then(({ value }) => value))).rejects.toThrow('not a number');
+    await expect(sim.run(value.set({}))).rejects.toMatchObject(refusal('asynchronous'));
   });
 
   it('must be a function or a schema', () => {

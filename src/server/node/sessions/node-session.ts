@@ -6,6 +6,7 @@ import type { Watcher, WatchKind, WatchOptions } from '../../../api/watches.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { frozenZxid, ZXID_NONE } from '../../../base/model/zxid.ts';
 import { detached } from '../../../base/util/detached.ts';
+import { orElse } from '../../../base/util/exceptions.ts';
 import { losslessJson } from '../../../base/util/lossless-json.ts';
 import { SessionLoop } from '../../../client/kept/kept-session.ts';
 import { isUnusable } from '../../../client/kept/session-state.ts';
@@ -247,12 +248,6 @@ function copyOfArgument(value: unknown): unknown {
 }
 
 /** A value that is not JSON stays as it is, for the session to reject. */
-function copyOfJson(value: unknown): unknown {
-  try {
-    return JSON.parse(losslessJson(value));
-  } catch {
-    return value;
-  }
-}
+const copyOfJson = (value: unknown): unknown => orElse(() => JSON.parse(losslessJson(value)), value);
 
 const detachedError = (): ZabError => new ZabError('SESSION_MOVED', 'SESSION_MOVED: the kept session was detached');
