@@ -1,3 +1,4 @@
+import { expect, onTestFinished, test } from 'vitest';
 import { loopbackServers } from '../../../../examples/support/ports.ts';
 import { connect, createEnsembleNode } from '../../../../src/index.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
@@ -33,4 +34,23 @@ sessionSuite('sessions over the wire, with a chroot', async () => {
   await session.create('/app');
   await session.create('/app/one');
   return { open: (options) => connect(`127.0.0.1:${servers.port(1)}/app/one`, options), end: () => servers.end() };
+});
+
+// Apache ZooKeeper does not tell these modes, so this is no case of the suite.
+test('set finds the TTL and the mode that a Stat does not show', async () => {
+  const servers = await rig();
+  onTestFinished(() => servers.end());
+  const local = await servers.node(1).openSession();
+  await local.create('/app');
+  await using remote = await connect(`127.0.0.1:${servers.port(1)}/app`);
+  const ttl = { mode: 'persistentTtl', ttl: 60_000 } as const;
+  const all = [ttl, { ...ttl, ttl: 5000 }, { mode: 'container' }, { mode: 'persistent' }] as const;
+  for (const session of [local, remote]) {
+    for (const [index, own] of all.entries()) {
+      expect(await session.set(`/${index}`, 'old', own)).toEqual({ created: true });
+      for (const other of all.filter((options) => options !== own))
+        await expect(session.set(`/${index}`, 'new', other)).rejects.toMatchObject({ code: 'NODE_EXISTS' });
+      expect(await session.set(`/${index}`, 'new', own)).toEqual({ created: false });
+    }
+  }
 });
