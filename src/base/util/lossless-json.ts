@@ -39,7 +39,8 @@ function lossIn(value: unknown, depth: number, isReplacement = false): Loss | un
     const replacement: unknown = toJSON.call(value);
     return replacement === null ? lost(`an invalid ${classOf(value)}`, 'use null') : lossIn(replacement, depth, true);
   }
-  if (typeof value !== 'object') return lost(`a ${typeof value}`, 'omit it, or use String(value)');
+  if (typeof value !== 'object')
+    return lost(`a ${typeof value}`, typeof value === 'bigint' ? 'use String(value)' : 'omit it');
   if (depth >= MAX_JSON_DEPTH)
     return { what: `refers to itself, or exceeds the limit of ${MAX_JSON_DEPTH} levels of nesting`, keys: [] };
   if (Array.isArray(value)) {
@@ -76,7 +77,7 @@ function hidesContent(value: object): boolean {
 
 function adviceFor(value: object): string {
   if ('then' in value) return 'await it first';
-  if ('byteLength' in value) return "use Buffer.from(bytes).toString('base64')";
+  if ('byteLength' in value) return "omit it, or use Buffer.from(bytes).toString('base64')";
   if (Symbol.iterator in value) return 'use [...value] or Object.fromEntries(value)';
   return 'message' in value ? 'use error.message' : 'copy its content into a plain object, or give it a toJSON method';
 }

@@ -69,11 +69,11 @@ export const unrepeated = <T>(call: () => T): T =>
  * The result of a write that starts now, if it is refused. A synchronous function cannot await its write, so the
  * rejection counts as handled: it would end the process, although the update reports the same error.
  */
-export function refusedWrite(): Promise<never> | undefined {
+export function refusedWrite(call: PropertyKey): Promise<never> | undefined {
   const run = runs.current ?? (runs.pending === 0 ? undefined : runs.storage.getStore());
   if (run === undefined || run.isOver) return undefined;
-  const problem = 'a write was started inside the function of an update or a transaction, which can be repeated';
-  const advice = 'use tx.put(queue, element), tx.in(map).set(key, value) or tx.done(job), or write afterwards';
+  const problem = `${String(call)} was called inside the function of an update or a transaction, which can be repeated`;
+  const advice = 'call it before or afterwards, or in a transaction use tx.put, tx.in(map) or tx.done';
   const refused = Promise.reject((run.refusal ??= badArgument(`${problem}: ${advice}`, run.path)));
   refused.catch(() => {});
   return refused;
@@ -84,7 +84,7 @@ export function markWrites<T extends object>(prototype: T, ...names: readonly (k
   for (const name of names) {
     const method = prototype[name] as (...args: unknown[]) => unknown;
     prototype[name] = function (this: T, ...args: unknown[]): unknown {
-      return refusedWrite() ?? method.apply(this, args);
+      return refusedWrite(name) ?? method.apply(this, args);
     } as T[keyof T];
   }
 }

@@ -35,7 +35,7 @@ export function attributeError(
       'not-done',
       path,
     );
-  const replace = 'delete it first, or keep it with setData(path, data)';
+  const replace = 'replace it with a multi of delete and create, or keep it with setData(path, data)';
   if (mode && mode !== found.mode) return error(`the mode ${mode}`, replace);
   if (mode && ttl !== found.ttl) return error(`a ttl of ${ttl} instead of ${found.ttl} ms`, replace);
   if (mode === 'ephemeral' && !found.owner.equals(setter.session))

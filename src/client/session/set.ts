@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { CallOptions, CreateOptions, DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { isSequential, Op } from '../../base/model/codes.ts';
+import { Err, isSequential, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Acl, CreateRequest } from '../../base/model/records.ts';
 import type { ZnodeMode } from '../../tree/create-mode.ts';
@@ -46,6 +46,9 @@ export function setOperation(path: string, data: DataInput, options: CreateOptio
   return copyOfOperation({ type: 'create', path, data, mode, ttl, acl }) as SetOperation;
 }
 
+const unreadableError = (path: string): ZabError =>
+  ZabError.fromNumber(Err.noAuth, path, '', 'set must read the znode to check its mode or ACL: use setData');
+
 /** The error for a set whose znode lacks the attributes that it names. Rejects with NO_NODE if there is no znode. */
 export async function mismatchOf(
   steps: SetSteps,
@@ -53,14 +56,17 @@ export async function mismatchOf(
   set: SetOperation,
   signal?: AbortSignal,
 ): Promise<ZabError | undefined> {
-  const { acl, stat } = await steps.getAcl(set.path, { signal });
+  const { path, mode } = set;
+  const unlessMissing = (error: ZabError): undefined | Promise<never> =>
+    error.code === 'NO_NODE' ? undefined : Promise.reject(error);
+  const [{ acl, stat }, hidden, identities] = await Promise.all([
+    steps.getAcl(path, { signal }),
+    mode && mode !== 'ephemeral' ? steps.readMode(path, { signal }).catch(unlessMissing) : undefined,
+    set.acl?.some(({ scheme }) => scheme === 'auth') ? steps.whoAmI({ signal }) : [],
+  ]).catch((error: ZabError) => Promise.reject(error.code === 'NO_AUTH' ? unreadableError(path) : error));
   const owner = stat.ephemeralOwner;
-  const shown: ZnodeMode = { mode: owner.isZero() ? 'persistent' : 'ephemeral' };
-  const orShown = (error: ZabError): ZnodeMode | Promise<never> =>
-    error.code === 'NO_NODE' ? shown : Promise.reject(error);
-  const mode = set.mode && owner.isZero() ? await steps.readMode(set.path, { signal }).catch(orShown) : shown;
-  const identities = set.acl?.some(({ scheme }) => scheme === 'auth') ? await steps.whoAmI({ signal }) : [];
-  return attributeError(set.path, set, { ...mode, acl, owner }, { session, identities });
+  const found = hidden ?? { mode: owner.isZero() ? 'persistent' : 'ephemeral' };
+  return attributeError(path, set, { ...found, acl, owner }, { session, identities });
 }
 
 /** Resolves to whether the znode was created. */

@@ -3,7 +3,6 @@ import { Perms } from '../../base/model/codes.ts';
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import type { Id } from '../../base/model/records.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
-import { allocBytes, writeOctets } from '../../base/util/bytes.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
 import { checkedId, discardDeadLetter, retryDeadLetter } from '../../recipes/queues/dead-letters.ts';
@@ -101,12 +100,7 @@ async function applyChange(change: Change, session: Session, signal: AbortSignal
   }
 }
 
-function bytesOf(base64: string): Uint8Array {
-  const octets = atob(base64);
-  const bytes = allocBytes(octets.length);
-  writeOctets(bytes, octets, 0);
-  return bytes;
-}
+const bytesOf = (base64: string): Uint8Array => Buffer.from(base64, 'base64');
 
 // ---- request validation ----
 

@@ -71,7 +71,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
   /** The list as last read. Throws NOT_LOADED before the first read. */
   protected get items(): readonly Item[] {
     if (this.#isLoaded) return this.#items;
-    throw errorAt('NOT_LOADED', this.folder, 'the list has not loaded yet: write `await list.ready()` first');
+    throw errorAt('NOT_LOADED', this.folder, 'the list has not loaded yet: await its `ready()` first');
   }
 
   /** Whether the list is up to date. False before the first read and while the session is suspended or cut off. */

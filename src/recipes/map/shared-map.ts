@@ -256,7 +256,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return left > 0 && contents.has(key) ? left : undefined;
   }
 
-  /** The entries whose values cannot be read, with the error that reading them throws: MARSHALLING_ERROR or NO_AUTH. */
+  /** A snapshot of the entries whose values cannot be read, with their errors: MARSHALLING_ERROR or NO_AUTH. */
   get unreadable(): ReadonlyMap<string, ZabError> {
     return new Map(this.#contents.unreadable);
   }

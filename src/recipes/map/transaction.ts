@@ -1,6 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { show } from '../../base/validation/values.ts';
 import { currentPayer } from '../../client/session/announcements.ts';
 import { badArgument } from '../../client/session/arguments.ts';
@@ -78,6 +79,8 @@ interface Life {
   /** The path of a map that gets a new key. */
   grown?: string;
   readonly answers: PutAnswers;
+  /** What `get` has returned, by path. A repeated read returns the same objects, which the function might compare. */
+  readonly copies: Map<string, unknown>;
   isOver: boolean;
   completed?: Claim;
 }
@@ -100,7 +103,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     answers: PutAnswers,
     body: (tx: MapTransaction<T, Input>) => Result,
   ): Result {
-    const tx = new DraftTransaction(attempt, parts, { answers, isOver: false });
+    const tx = new DraftTransaction(attempt, parts, { answers, copies: new Map(), isOver: false });
     answers.startRun();
     try {
       const result = body(tx);
@@ -113,7 +116,8 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   }
 
   get(key: string): T | undefined {
-    return this.#draftFor(key).get(key);
+    const draft = this.#draftFor(key);
+    return getOrAdd(this.#life.copies, this.#parts.layout.entryOf(key), () => draft.get(key)) as T | undefined;
   }
 
   has(key: string): boolean {
@@ -131,6 +135,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   set(key: string, value: Input, options?: MapWriteOptions): void {
     checkOptions(MAP_USAGES.txSet, options);
     this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
+    this.#life.copies.delete(this.#parts.layout.entryOf(key));
     if (this.#parts.contents.has(key)) return;
     this.#life.grown = this.#parts.layout.path;
     if (currentPayer() !== undefined) checkRoomForResult(this.#parts.source(), this.#life.grown);
@@ -142,7 +147,9 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
 
   delete(key: string, options?: object): boolean {
     checkOptions(MAP_USAGES.txDelete, options);
-    return this.#draftFor(key).delete(key);
+    const existed = this.#draftFor(key).delete(key);
+    this.#life.copies.delete(this.#parts.layout.entryOf(key));
+    return existed;
   }
 
   in<Other, OtherInput>(map: object): MapTransaction<Other, OtherInput> {

@@ -11,8 +11,8 @@ import { abortable, sleep } from '../../io/async/waits.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { refusal } from '../runtime/errors.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { synced } from '../runtime/retry.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
+import { statAt } from '../runtime/znodes/reads.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
 import { TreeCopy } from './tree-copy.ts';
@@ -146,7 +146,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     const catchUp = async (limit: AbortSignal): Promise<void> => {
       if (!this.delaysGrants) return;
       // An event need not have a zxid, so only a reply makes `lastZxid` cover the changes that remain to be read.
-      if (!tracker.isComplete) await synced(session, this.path, limit);
+      if (!tracker.isComplete) await statAt(session, this.path, limit).catch(() => {});
       await this.reached(session.lastZxid, { signal: limit });
     };
     const { catchUps } = internalsOf(session);

@@ -60,7 +60,7 @@ export function checkWayToStart(options: AnyOptions, way: WayToStart): void {
   if ('discover' in options)
     throw optionError(
       'discover',
-      'is undefined. Set its variable. For a single server, which shares no data or locks with any other, write ...(env.DISCOVER && { discover: env.DISCOVER })',
+      'is undefined. Set its variable. For a single server, which shares no data or locks with any other, write ...(env.DISCOVER && { discover: env.DISCOVER, name, secret })',
     );
   const fleetOnly = FLEET_ONLY.filter((name) => options[name] !== undefined);
   if (fleetOnly.length > 0) throw optionError('discover', `required with ${fleetOnly.join(', ')}`);

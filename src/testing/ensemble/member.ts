@@ -67,7 +67,9 @@ export class Member {
     const quiet = resolveOptions({ ...this.#options, logger: logger ?? silent }, this.#fleet ? 'fleet' : 'member');
     const applicationLogger: Logger = (...line) => {
       loggerOf(logger)(...line);
-      if (line[1] === LISTENER_FAILED) this.#events.listenerFailed(line[2]?.error);
+      // A listener that is still writing when the test stops its node has made no mistake.
+      const error = line[2]?.error;
+      if (line[1] === LISTENER_FAILED && Object(error).code !== 'NODE_STOPPED') this.#events.listenerFailed(error);
     };
     const { node, replica, guided } = assembleNode({ ...quiet, applicationLogger }, { services: [observer] });
     node.closed.catch(() => {});

@@ -39,7 +39,7 @@ test.each<[string, unknown]>([
   ['is an invalid Date', new Date('never')],
   ['Error, which JSON would lose: use error.message', Object.assign(new Error('declined'), { code: 1 })],
   ['TypeError', runInNewContext('new TypeError("declined")')],
-  ['Uint8Array, which JSON would lose: use Buffer.from', Uint8Array.of(1)],
+  ['Uint8Array, which JSON would lose: omit it, or use Buffer.from', Uint8Array.of(1)],
   ['Buffer', Buffer.of(1)],
   ['ArrayBuffer', new ArrayBuffer(1)],
   ['Headers, which JSON would lose: use [...value]', new Headers({ a: 'b' })],

@@ -280,7 +280,7 @@ describe('a fence', () => {
 it('fails because of a write that it starts, whose promise needs no handler', async () => {
   const session = await sim.run(sim.connect());
   const [map, mails] = [await open(session), new Queue(session, '/mails', { codec: text })];
-  await rejection(map.transaction(() => void mails.put('wrong'))).toThrow('/map: a write was started inside');
+  await rejection(map.transaction(() => void mails.put('wrong'))).toThrow('/map: put was called inside');
   await sim.run(map.transaction((tx) => tx.put(mails, 'right')).then(() => mails.put('right')));
   expect(jobs()).toEqual(['right', 'right']);
 });

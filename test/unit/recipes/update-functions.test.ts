@@ -81,6 +81,18 @@ describe.each([
   });
 });
 
+test('a transaction has one copy of each value, until it writes that key', async () => {
+  const accounts = await accountsWith();
+  await accounts.transaction((tx) => {
+    const [card] = tx.get('ada').cards;
+    expect(tx.in(accounts).get('ada').cards[0]).toBe(card);
+    tx.set('ada', { cards: tx.get('ada').cards.filter((other) => other !== card) });
+    expect(tx.get('ada')).toEqual({ cards: [] });
+    tx.delete('ada');
+    expect(tx.get('ada')).toBeUndefined();
+  });
+});
+
 test('a field that the function deletes from its copy goes, and one that the schema strips stays', async () => {
   const codec = json(({ name, note }) => ({ name, ...(note && { note }) }));
   const drop = (user) => delete user.note && user;

@@ -2,9 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { createTestEnsemble } from 'zab-ensemble/testing';
 import { bundle } from '../../support/bundle.ts';
 import { runChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { afterFailure, KINDS } from './listener-program.ts';
 
 const VITEST = [fileURLToPath(new URL('../../../node_modules/vitest/vitest.mjs', import.meta.url)), 'run'];
@@ -43,4 +45,16 @@ test.for(KINDS)('the error of a %s listener fails nothing if listenerError has a
   const errors: unknown[] = [];
   await (await afterFailure(kind, (error) => errors.push(error))).close();
   expect(errors).toContainEqual(new RangeError(`broken ${kind} listener`));
+});
+
+test('a listener that is writing when its node stops does not fail the test', async () => {
+  const lines: string[] = [];
+  const ensemble = await createTestEnsemble({ logger: (level, line) => level === 'error' && lines.push(line) });
+  const { session } = ensemble.node(1);
+  ensemble.node(1).watch('/a', async () => {
+    for (;;) await session.set('/audit', '');
+  });
+  await session.create('/a');
+  await ensemble.close();
+  await eventually('the error in the log', () => lines.length > 0);
 });

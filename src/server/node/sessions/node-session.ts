@@ -206,7 +206,7 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
       return this.#whenOpen(call, options?.signal).finally(finished);
     };
     return ((...args: unknown[]) =>
-      (isWrite && refusedWrite()) || forwarded(...args).catch(this.#rethrow)) as Session[N];
+      (isWrite && refusedWrite(name)) || forwarded(...args).catch(this.#rethrow)) as Session[N];
   }
 
   /** A call of several steps finds its session closed if a shutdown comes between them. */

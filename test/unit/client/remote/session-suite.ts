@@ -746,6 +746,9 @@ const SETS: Record<string, Case> = {
     for (const [name, acl] of Object.entries({ own: CREATOR_ALL_ACL, shared: withoutAdmin }))
       for (const created of [true, false])
         expect(await owner.set(`${base}/${name}`, 'key', { acl })).toEqual({ created });
+    const writeOnly = { acl: [{ perms: 2, scheme: 'world', id: 'anyone' }] };
+    await owner.set(`${base}/drop`, 'key', writeOnly);
+    expect(await refusal(() => owner.set(`${base}/drop`, 'key', writeOnly))).toMatch(/^NO_AUTH not-done .*use setData/);
     const { acl } = await owner.getAcl(`${base}/own`);
     expect(await owner.set(`${base}/own`, 'key', { acl })).toEqual({ created: false });
     for (const wanted of [withoutAdmin, [{ ...acl[0], id: 'owner:another' }]])

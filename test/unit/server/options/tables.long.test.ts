@@ -411,7 +411,7 @@ describe('undefined', () => {
 
   test.each<Call>(['single', 'createEnsembleNode', 'join'])('as discover is refused by %s', async (name) => {
     await expect(call(name, { discover: undefined })).rejects.toMatchObject(
-      refusal('...(env.DISCOVER && { discover: env.DISCOVER })'),
+      refusal('...(env.DISCOVER && { discover: env.DISCOVER, name, secret })'),
     );
     expect(await readdir(folder)).toEqual([]);
   });
