@@ -257,7 +257,7 @@ describe('a recursive command', () => {
 
   it('sets ACLs although a znode disappears', async () => {
     const calls = await changing('/s', () => session.delete('/s/a/x'));
-    await setAclOfTree(calls, '/s', READ_ONLY, undefined, () => {});
+    await setAclOfTree(calls, '/s', READ_ONLY, -1, () => {});
     expect((await session.getAcl('/s/b/z')).acl).toEqual(READ_ONLY);
   });
 
