@@ -84,7 +84,7 @@ describe('the declarations', () => {
     expect(errorsIn(forms)).toEqual([]);
   });
 
-  test('accept undefined for every optional option', () => {
+  test('accept undefined for every optional option but the conditions of a write', () => {
     const checker = program().getTypeChecker();
     const refusing = (node: ts.Node): string[] => {
       const isOptional = (ts.isPropertySignature(node) || ts.isMethodSignature(node)) && node.questionToken;
@@ -100,7 +100,7 @@ describe('the declarations', () => {
       // Only a class that is not exported takes `TreeOptions`.
       .filter(({ name }) => /(?:Options|Security)(?:\$\d+)?$/.test(name.text) && name.text !== 'TreeOptions');
     expect(options.length).toBeGreaterThan(100);
-    expect(options.flatMap(refusing)).toEqual([]);
+    expect(new Set(options.flatMap(refusing))).toEqual(new Set(['fence', 'version']));
   });
 });
 
