@@ -27,7 +27,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/mirror/copied-mirror.ts',
     find: 'if (!this.delaysGrants) return;',
     replace: 'return;',
-    seeds: 150,
+    seeds: 20,
   },
   {
     name: 'serial: a key that was read as expired is not deleted',
