@@ -14,7 +14,7 @@ const readsOf = (mirror: TreeMirror): (() => unknown)[] => [
 ];
 
 function expectNotLoaded(view: object, reads: (() => unknown)[]): void {
-  const message = expect.stringMatching(/`await \w+\.ready\(\)`/);
+  const message = expect.stringMatching(/(`await mirror\.|await its `)ready\(\)` first/);
   for (const read of reads)
     expect(read).toThrow(expect.objectContaining({ code: 'NOT_LOADED', outcome: 'not-done', message }));
   expect(inspect(view, { getters: true })).not.toContain('NOT_LOADED');
