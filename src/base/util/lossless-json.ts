@@ -52,10 +52,10 @@ function lossIn(value: unknown, depth: number, isReplacement = false): Loss | un
   }
   if (Object.getPrototypeOf(value) !== Object.prototype && hidesContent(value))
     return lost(`an instance of ${classOf(value)}`, adviceFor(value));
-  for (const key in value) {
+  for (const key of Object.keys(value)) {
     const field = (value as Record<string, unknown>)[key];
     const loss = field === undefined ? undefined : lossIn(field, depth + 1);
-    if (loss !== undefined && Object.hasOwn(value, key)) return below(key, loss);
+    if (loss !== undefined) return below(key, loss);
   }
   return undefined;
 }

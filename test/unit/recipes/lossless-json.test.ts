@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { createEnsembleNode, type EnsembleNode, memoryStorage } from 'zab-ensemble';
 import { json, Queue, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
 
@@ -76,11 +76,20 @@ test.each<[string, unknown, unknown]>([
   expect(JSON.stringify((await node.session.call('echo', value)).result)).toBe(JSON.stringify(read));
 });
 
+test('the enumerable properties of a prototype are not visited', async () => {
+  const table = vi.fn();
+  await map.set(
+    'row',
+    Object.assign(Object.create(Object.defineProperty({}, 'table', { get: table, enumerable: true })), { id: 7 }),
+  );
+  expect([map.get('row'), table.mock.calls]).toEqual([{ id: 7 }, []]);
+});
+
 test('one level past the limit is refused, and a map reads a deeper value that another writer has stored', async () => {
   await expect(map.set('deep', nested(1001))).rejects.toThrow('exceeds the limit of 1000 levels');
   await node.session.set('/map/deep', `${'['.repeat(20_000)}${']'.repeat(20_000)}`);
   await map.sync();
-  expect(Array.isArray(map.get('deep'))).toBe(true);
+  expect([map.get('deep'), await map.transaction((tx) => tx.get('deep'))].map(Array.isArray)).toEqual([true, true]);
 });
 
 test.each([
