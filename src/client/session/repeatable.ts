@@ -1,5 +1,4 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { isAsyncFunction } from 'node:util/types';
 import type { ZabError } from '../../base/model/errors.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
 import { bound } from '../../base/util/detached.ts';
@@ -20,7 +19,7 @@ interface Run {
 interface Runs {
   /** The function that is on the stack. */
   current: Run | undefined;
-  /** Follows the async functions across their awaits. It slows every promise, so it is disabled between them. */
+  /** Follows the functions that can await. It slows every promise, so it is disabled between them. */
   readonly storage: AsyncLocalStorage<Run | undefined>;
   pending: number;
 }
@@ -41,19 +40,18 @@ function within<T>(run: Run | undefined, call: () => T): T {
 }
 
 /** Wraps the application's function. It runs in the current async context. */
-export function repeatable<Argument, T>(path: string, fn: (argument: Argument) => T): (argument: Argument) => T {
-  const isAsync = isAsyncFunction(fn);
-  return bound((argument) => {
+export function repeatable<Value, T>(path: string, fn: (value: Value) => T, canAwait = false): (value: Value) => T {
+  return bound((value) => {
     const run: Run = { path };
     const end = (): void => {
       run.isOver = true;
-      if (isAsync && --runs.pending === 0) runs.storage.disable();
+      if (canAwait && --runs.pending === 0) runs.storage.disable();
       if (run.refusal !== undefined) throw run.refusal;
     };
-    if (isAsync) runs.pending++;
+    if (canAwait) runs.pending++;
     let result: T | undefined;
     try {
-      result = within(run, () => fn(argument));
+      result = within(run, () => fn(value));
       return result instanceof Promise ? (result.finally(end) as T) : result;
     } finally {
       if (!(result instanceof Promise)) end();

@@ -93,6 +93,13 @@ test('a transaction has one copy of each value, until it writes that key', async
   });
 });
 
+test('the copy of a value has a field named __proto__ as its own', async () => {
+  const accounts = await accountsWith();
+  await accounts.set('bob', JSON.parse('{"__proto__":{"balance":1},"cards":[null]}'));
+  await accounts.update('bob', (account) => Object.values(account)[0].balance++ && account);
+  expect(JSON.stringify(accounts.get('bob'))).toBe('{"__proto__":{"balance":2},"cards":[null]}');
+});
+
 test('a field that the function deletes from its copy goes, and one that the schema strips stays', async () => {
   const codec = json(({ name, note }) => ({ name, ...(note && { note }) }));
   const drop = (user) => delete user.note && user;
@@ -149,6 +156,7 @@ test.each(Object.entries(WRITES))('%s inside a function fails itself and the cal
     () => map.transaction((tx) => tx.set('a', change())),
     () => value.update(change),
     () => value.update(later),
+    () => value.update(() => later()),
   ];
   const refusal = { code: 'BAD_ARGUMENTS', outcome: 'not-done', message: expect.stringContaining('tx.put') };
   for (const call of calls) await expect(call()).rejects.toMatchObject(refusal);
