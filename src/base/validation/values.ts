@@ -28,6 +28,6 @@ export function show(value: unknown): string {
   if (typeof value === 'string') return value.length > 40 ? 'a long string' : JSON.stringify(value);
   if (typeof value === 'function') return 'a function';
   if (typeof value !== 'object' || value === null) return String(value);
-  if (Array.isArray(value)) return 'a list';
-  return isSignal(value) ? 'an AbortSignal' : 'an object';
+  if (Symbol.iterator in value) return Array.isArray(value) ? 'a list' : 'a collection';
+  return isSignal(value) ? 'an AbortSignal' : 'then' in value ? 'a promise' : 'an object';
 }

@@ -44,10 +44,7 @@ const withExample = ({ example }: Usage, problem: string): string =>
 /** A list, a signal or a promise would be read as an object without options. */
 function shapeProblem(usage: Usage, given: object): string | undefined {
   if (typeof given === 'object' && !(Symbol.iterator in given || 'then' in given || isSignal(given))) return undefined;
-  return withExample(
-    usage,
-    `the options must be an object, not ${given instanceof Promise ? 'a promise' : show(given)}`,
-  );
+  return withExample(usage, `the options must be an object, not ${show(given)}`);
 }
 
 function nameProblem(usage: Usage, given: Given): string | undefined {

@@ -404,6 +404,7 @@ const ARGUMENTS: Record<string, Case> = {
       [() => session.setData(base, 'x', znode as never), '{ version: 3 }'],
       [() => session.setData(base, 'x', znode.stat), '{ version: 3 }'],
       [() => session.setData(base, 'x', session.exists(base) as never), 'not a promise'],
+      [() => session.setData(base, 'x', new Map([['version', 7]]) as never), 'not a collection'],
       [() => session.deleteTree(base, { version: 7 } as never), 'no option version'],
       [() => session.createPath(`${base}/a/b`, '', { acls: READ_ACL } as never), 'the closest match is acl'],
       [() => session.close({ timeoutMs: 1 } as never), 'the closest match is timeout'],
