@@ -11,10 +11,10 @@ import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { nextSlice } from '../runtime/slices.ts';
 import type { Sighting, TimeEstimate } from '../runtime/time.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
-import { type Codec, octetsDecoder, undecodable } from '../values/codecs.ts';
+import { type Codec, isPlainJson, octetsDecoder, undecodable } from '../values/codecs.ts';
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
-import { type Binary, immutable, readable } from './immutable.ts';
+import { type Binary, immutable, readable, thawed } from './immutable.ts';
 import { deadlineIn, type MapLayout } from './layout.ts';
 import { MapMemory } from './memory-guards.ts';
 
@@ -147,6 +147,7 @@ export class Contents<T> {
   readonly #mirror: TreeMirror;
   readonly #layout: MapLayout;
   readonly #decode: (data: Octets) => T;
+  readonly #isPlainJson: boolean;
   #steps: Step[] = [];
   #isApplying = false;
 
@@ -155,6 +156,7 @@ export class Contents<T> {
     this.#mirror = mirror;
     this.#layout = layout;
     this.#decode = octetsDecoder(codec);
+    this.#isPlainJson = isPlainJson(codec);
     mirror.on('change', ({ path }) => this.#read(path));
     mirror.on('unreadable', (error) => {
       const key = layout.entryAt(error.path ?? '');
@@ -202,7 +204,7 @@ export class Contents<T> {
   copyOf(key: string): T | undefined {
     const stored = this.#entries.get(key)?.stored;
     if (stored === undefined && this.unreadable.has(key)) throw this.unreadable.get(key);
-    if (typeof stored !== 'object' || stored === null) return stored;
+    if (this.#isPlainJson || typeof stored !== 'object' || stored === null) return thawed(stored as T);
     return this.#decode(this.#mirror.getData(this.#layout.entryOf(key))?.octets ?? ('' as Octets));
   }
 

@@ -78,6 +78,15 @@ export function immutable<T>(value: T, size: ValueSize = { data: 0, objects: 0, 
 
 export const readable = <T>(stored: T | Binary<T>): T => (stored instanceof Binary ? stored.copy() : stored);
 
+/** A copy of parsed JSON that is not frozen. This is several times as fast as parsing it again. */
+export function thawed<T>(value: T, depth = 0): T {
+  if (typeof value !== 'object' || value === null || depth > MAX_JSON_DEPTH) return value;
+  if (Array.isArray(value)) return value.map((element) => thawed(element, depth + 1)) as T;
+  const copy = { ...value };
+  for (const name in copy) if (typeof copy[name] === 'object') copy[name] = thawed(copy[name], depth + 1);
+  return copy;
+}
+
 /** Returns a function that copies `value` if it contains binary data. The copy shares all other parts. */
 function freeze(value: unknown, walk: Walk): Copier | undefined {
   const { visited, size } = walk;

@@ -189,6 +189,8 @@ function decodedBy<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array): T {
   return synchronous(value);
 }
 
+export const isPlainJson = ({ decode }: Pick<Codec<unknown>, 'decode'>): boolean => decode === parse;
+
 /** Whether this is `json` with a schema or a check, which can omit fields of the data. */
 export const isCheckedJson = (codec: object): boolean => traitsOf(codec).check !== undefined;
 
@@ -215,7 +217,7 @@ export function encoded<Input>(codec: Codec<unknown, Input>, value: Input, path:
 export function roundTrip<T, Input>(codec: Codec<T, Input>, value: Input, path: string): Stored<T> {
   const data = unverified(codec, value, path);
   if (!traitsOf(codec).isPlain) return verified(codec, data, path);
-  return { value: codec.decode === parse ? JSON.parse(data as string) : value, data };
+  return { value: isPlainJson(codec) ? JSON.parse(data as string) : value, data };
 }
 
 function verified<T>(codec: Codec<T, never>, data: Uint8Array | string, path: string): Stored<T> {
@@ -289,7 +291,7 @@ export function undecodable(path: string, cause: unknown): ZabError {
 
 /** `decode` for data as the tree stores it. ASCII is its own text, so JSON rarely needs a detour through bytes. */
 export function octetsDecoder<T>(codec: Codec<T, never>): (data: Octets) => T {
-  return (data) => (codec.decode === parse && isAscii(data) ? JSON.parse(data) : decodedBy(codec, octetsToBytes(data)));
+  return (data) => (isPlainJson(codec) && isAscii(data) ? JSON.parse(data) : decodedBy(codec, octetsToBytes(data)));
 }
 
 const reasonOf = (cause: unknown): string =>
