@@ -18,6 +18,7 @@ import {
 } from '../../../src/index.ts';
 import { bundle } from '../../support/bundle.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { printedLines } from '../../support/printed.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 import { procedures } from '../../unit/server/thread/parts.ts';
@@ -72,6 +73,8 @@ const aliceTls = { ...authority.sign({ subject: '/CN=alice' }), ca: authority.ce
 const ALICE = { username: 'alice', password: 'alice-password' };
 const PEER = { username: 'server', password: 'server-password' };
 const SUPER = { authorization: 'digest super:super-password' };
+/** The warnings about options and the host. The proofs provoke others, such as those about a refused login. */
+const ABOUT_THE_SETUP = /warn: option |public CAs|custom storage|thread for log writes|cannot sync directories/;
 
 interface Member {
   readonly node: EnsembleNode;
@@ -268,6 +271,7 @@ async function restore(pair: Pair): Promise<void> {
 }
 
 test.each(ROWS.map((row) => [row.join(', '), row] as const))('%s', async (_, features) => {
+  const printed = printedLines();
   const pair = new Pair(features);
   const prove = async (path: string): Promise<void> => {
     await pair.write(path);
@@ -279,4 +283,5 @@ test.each(ROWS.map((row) => [row.join(', '), row] as const))('%s', async (_, fea
     await restore(pair);
     await prove('/after');
   }
+  expect(printed.filter((line) => ABOUT_THE_SETUP.test(line))).toEqual([]);
 });

@@ -62,9 +62,10 @@ it('a grant sends no request for a map that is current or closed', async () => {
   );
   await sim.run(Promise.all([open.set('ada', 1), closed.close()]));
   await sim.advance(1000);
-  const sync = vi.spyOn(session, 'sync');
+  const [sync, exists] = [vi.spyOn(session, 'sync'), vi.spyOn(session, 'exists')];
   await sim.run(new Lock(session, '/lock').run(() => {}));
   expect(sync).not.toHaveBeenCalled();
+  expect(exists.mock.calls.filter(([path]) => !path.startsWith('/lock'))).toEqual([]);
 });
 
 it('a lock whose wait for a map times out is released', async () => {

@@ -61,6 +61,9 @@ const codecs: [string, Codec<Limit>][] = [
 const bad = [{ max: '1' }, { max: Number.NaN }, { max: 1, toJSON: () => ({}) }] as Limit[];
 
 describe.each(codecs)('a value that the %s codec would not read', (name, codec) => {
+  // `json` refuses NaN before any check, and the custom codec does not use it.
+  const problemOf = ({ max }: Limit) => (Number.isNaN(max) && name !== 'custom' ? '"max" is NaN' : 'max: not a number');
+
   it('is refused by a shared value', async () => {
     const path = `/value-${name}`;
     const value = new SharedValue(session, path, { codec, initial: { max: 0 } });
@@ -68,7 +71,7 @@ describe.each(codecs)('a value that the %s codec would not read', (name, codec) 
     for (const one of bad) {
       const writes = [value.set(one), value.trySet(one, 1), value.update(() => one), value.update(async () => one)];
       expect(await sim.run(Promise.allSettled(writes))).toMatchObject(
-        writes.map(() => ({ reason: { ...refusal('max'), path, cause: expect.any(Error) } })),
+        writes.map(() => ({ reason: { ...refusal(problemOf(one)), path, cause: expect.any(Error) } })),
       );
     }
     expect(await sim.run(value.get())).toMatchObject({ value: { max: 1 }, version: 1 });
@@ -78,7 +81,9 @@ describe.each(codecs)('a value that the %s codec would not read', (name, codec) 
     const queue = new Queue(session, `/queue-${name}`, { codec });
     for (const one of bad) {
       const puts = [queue.put(one), queue.tryPut(one), queue.putAll([{ max: 1 }, one])];
-      expect(await sim.run(Promise.allSettled(puts))).toMatchObject(puts.map(() => ({ reason: refusal('max') })));
+      expect(await sim.run(Promise.allSettled(puts))).toMatchObject(
+        puts.map(() => ({ reason: refusal(problemOf(one)) })),
+      );
     }
     expect(await sim.run(queue.tryTake())).toBeUndefined();
   });
