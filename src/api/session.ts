@@ -148,7 +148,7 @@ export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, 
    * if it is missing.
    *
    * With a `mode` (which cannot be sequential), a `ttl` or an `acl`, it first reads an existing znode, and rejects with
-   * NODE_EXISTS if that has others or is the ephemeral znode of another session. The recipe `Registration` takes one over.
+   * NODE_EXISTS if that has others or is another session's ephemeral znode, which a `Registration` can take over.
    *
    * Later calls of the session wait until it has settled. Consecutive sets that wait can share one transaction.
    */

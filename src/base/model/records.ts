@@ -131,6 +131,7 @@ export function isMultiOp(code: number): code is MultiOp['op'] {
       return false;
   }
 }
+
 export type WriteRequest =
   | MultiOp
   | SetAclRequest

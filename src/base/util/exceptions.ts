@@ -39,14 +39,14 @@ export function withCauses(error: unknown): unknown[] {
   const chain: unknown[] = [];
   for (let next = error; next !== undefined && chain.length <= MAX_CAUSES; ) {
     chain.push(next);
-    next = orElse(() => Object(next).cause ?? Object(next).errors?.[0], undefined);
+    next = orUndefined(() => Object(next).cause ?? Object(next).errors?.[0]);
   }
   return chain;
 }
 
 /** The stacks of an error and its causes; undefined if they have none. */
 export function stacksOf(error: unknown): string | undefined {
-  const stacks = withCauses(error).flatMap((one) => orElse(() => ownStack(one), undefined) ?? []);
+  const stacks = withCauses(error).flatMap((one) => orUndefined(() => ownStack(one)) ?? []);
   return stacks.join('\nCaused by: ') || undefined;
 }
 

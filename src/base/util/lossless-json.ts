@@ -67,7 +67,7 @@ function below(key: string | number, loss: Loss): Loss {
 
 const classOf = (value: object): string => value.constructor?.name ?? 'a class';
 
-/** Every built-in class has a tag of its own. A database row has none, and neither has a class with only private fields. */
+/** Every built-in class has a tag of its own. A database row has none, nor has a class with only private fields. */
 function hidesContent(value: object): boolean {
   const prototype: object | null = Object.getPrototypeOf(value);
   // This also accepts the plain objects of another realm.

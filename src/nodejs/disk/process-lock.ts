@@ -309,7 +309,7 @@ function isRunning(holder: Holder): boolean {
  * the name, which may contain spaces and parentheses.
  */
 function startOf(pid: number): string {
-  const stat = readOrEmpty(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  const stat = orElse(() => readFileSync(`/proc/${pid}/stat`, 'utf8'), '');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return fields[0] === 'Z' || fields[0] === 'X' ? GONE : (fields[19] ?? UNKNOWN);
 }
@@ -317,7 +317,7 @@ function startOf(pid: number): string {
 /** This machine's boot id. Without one, a hash of the host name, which distinguishes machines that share a volume. */
 export function ownBoot(): string {
   return (
-    readOrEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')).trim() ||
+    orElse(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8'), '').trim() ||
     createHash('sha1').update(hostname()).digest('hex')
   );
 }
@@ -327,15 +327,13 @@ export function ownBoot(): string {
  * other.
  */
 function ownPidNamespace(): string {
-  const link = readOrEmpty(() => readlinkSync('/proc/self/ns/pid'));
+  const link = orElse(() => readlinkSync('/proc/self/ns/pid'), '');
   const inode = /\d+/.exec(link)?.[0];
   if (inode === undefined && process.platform === 'linux') return randomBytes(8).toString('hex');
   return BigInt(inode ?? 0)
     .toString(16)
     .padStart(16, '0');
 }
-
-const readOrEmpty = (read: () => string): string => orElse(read, '');
 
 async function isLocalDisk(directory: string): Promise<boolean> {
   if (process.platform !== 'linux') return false;

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { orElse } from '../../base/util/exceptions.ts';
+import { orUndefined } from '../../base/util/exceptions.ts';
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { laterSecretText } from '../../client/session/authentication.ts';
@@ -55,7 +55,7 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
   const laterSecrets = new LogThrottle();
   const turns = new Turns();
   return async (url, request, host) => {
-    const path = decoded(url.pathname);
+    const path = orUndefined(() => decodeURIComponent(url.pathname));
     if (path === undefined) return { status: 400, body: 'The path cannot be decoded.\n' };
     const route = byPath.get(path);
     const methods = route?.method === undefined ? ['GET', 'HEAD'] : [route.method];
@@ -95,8 +95,6 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     }
   };
 }
-
-const decoded = (path: string): string | undefined => orElse(() => decodeURIComponent(path), undefined);
 
 const jsonRefusal = ({ status, error }: HttpRejection): HttpResponse => ({
   status,

@@ -89,8 +89,8 @@ export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<Q
   );
   const files = [keyStore, trustStore].flatMap(({ location, passwordPath }) => [location, passwordPath]);
   const state = (): string => files.map((file) => (file === undefined ? '' : stampOf(file))).join();
-  // Taken before reading, so that a file that changes in between is read again.
-  // If a file is inaccessible, reading it fails next, with an error that names its key.
+  // The state is taken before reading, so that a file that changes in between is read again. If a file is
+  // inaccessible, reading it fails next, with an error that names its key.
   let last = settings.reload ? orElse(state, '') : '';
   let options = readTlsFiles(settings, prefix);
   if (!settings.reload) return options;

@@ -1,5 +1,5 @@
 import type { ServerSpec } from '../../api/members.ts';
-import { orElse } from '../../base/util/exceptions.ts';
+import { orUndefined } from '../../base/util/exceptions.ts';
 import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
 import { memoizeLast } from '../../base/util/memoize-last.ts';
 import { type Check, integer, isFlag, listOf, optional, shape } from '../../base/util/shape.ts';
@@ -180,4 +180,4 @@ export const isInstanceStatus = shape({
 }) as (value: unknown) => value is InstanceStatus;
 
 /** Undefined if the text is not JSON, or exceeds the limits. */
-export const parseJson = (text: string): unknown => orElse(() => parseLimitedJson(text, LIMITS), undefined);
+export const parseJson = (text: string): unknown => orUndefined(() => parseLimitedJson(text, LIMITS));

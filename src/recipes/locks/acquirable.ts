@@ -150,7 +150,8 @@ export abstract class Acquirable<H extends Held = Hold> {
   /** Retries if its znode was deleted, and in the next session of a `KeptSession`. */
   #enter(signal: AbortSignal, isBlocking: boolean, report: Report): Promise<H | undefined> {
     const enter = async (session: Session): Promise<H | undefined> => {
-      for (let hold: H | undefined; ; ) {
+      for (;;) {
+        let hold: H | undefined;
         try {
           hold = await this.enter(session, signal, isBlocking, report);
           const catchingUp = hold && mapsCaughtUp(session, signal);

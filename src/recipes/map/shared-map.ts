@@ -145,8 +145,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   /**
    * Opens the map at `path`, and resolves when it has every entry that was committed before the call. Given a node or
-   * `node.session`, it reads that node's tree and writes through `node.session`. With a `KeptSession` it survives session expiry; with a
-   * plain session it stops when the session ends. Rejects with QUOTA_EXCEEDED if the values do not fit into the memory.
+   * `node.session`, it reads that node's tree and writes through `node.session`. With a `KeptSession` it survives
+   * session expiry; with a plain session it stops when the session ends. Rejects with QUOTA_EXCEEDED if the values do
+   * not fit into the memory.
    */
   static async open<T, Input = T>(
     source: EnsembleNode | Session | KeptSession,

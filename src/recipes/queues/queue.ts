@@ -2,7 +2,7 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
-import { orElse } from '../../base/util/exceptions.ts';
+import { orUndefined } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
@@ -331,7 +331,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
         Promise.all(page.map(({ name }) => readDeadLetter(context, name, signal))),
       );
       for (const letter of letters.filter((one) => one !== undefined))
-        yield { ...letter, value: orElse(() => decoded(this.#codec, copyOfData(letter.data), this.#path), undefined) };
+        yield { ...letter, value: orUndefined(() => decoded(this.#codec, copyOfData(letter.data), this.#path)) };
     }
   }
 

@@ -1,7 +1,7 @@
 import type { JsonOf } from '../../api/procedures.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { isAscii, type Octets, octetsToBytes } from '../../base/util/bytes.ts';
-import { messageOf, orElse } from '../../base/util/exceptions.ts';
+import { messageOf, orElse, orUndefined } from '../../base/util/exceptions.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { isThenable } from '../../base/validation/rules.ts';
 import { show } from '../../base/validation/values.ts';
@@ -197,7 +197,7 @@ export const isCheckedJson = (codec: object): boolean => traitsOf(codec).check !
 /** Whether data that a codec has rejected violates a built-in format, so that no schema or check would accept it. */
 export function isMalformed(codec: object, data: Uint8Array): boolean {
   if (!isCheckedJson(codec)) return traitsOf(codec).isPlain === true;
-  return orElse(() => parse(data), undefined) === undefined;
+  return orUndefined(() => parse(data)) === undefined;
 }
 
 /** A private copy of the bytes that a reader receives. */
@@ -295,4 +295,4 @@ export function octetsDecoder<T>(codec: Codec<T, never>): (data: Octets) => T {
 }
 
 const reasonOf = (cause: unknown): string =>
-  orElse(() => String(cause instanceof Error ? cause.message : cause), undefined) ?? messageOf(cause);
+  orUndefined(() => String(cause instanceof Error ? cause.message : cause)) ?? messageOf(cause);

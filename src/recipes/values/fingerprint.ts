@@ -1,11 +1,10 @@
-import { orElse } from '../../base/util/exceptions.ts';
+import { orUndefined } from '../../base/util/exceptions.ts';
 
 /**
  * A text for comparing decoded values, which can contain what JSON lacks. It distinguishes an object of a class from
  * its JSON, and ignores the order of fields. Undefined for a value that has none, such as one with a cycle.
  */
-export const fingerprint = (value: unknown): string | undefined =>
-  orElse(() => JSON.stringify(value, tagged), undefined);
+export const fingerprint = (value: unknown): string | undefined => orUndefined(() => JSON.stringify(value, tagged));
 
 /** `part` is the result of `toJSON`, if the original has that method. */
 function tagged(this: Record<string, unknown>, key: string, part: unknown): unknown {
