@@ -12,6 +12,7 @@ import { everyday } from './everyday.ts';
 import { failover } from './failover.ts';
 import { fleet, secret } from './fleet.ts';
 import { endurance, flood } from './flood.ts';
+import { functions } from './functions.ts';
 import { host } from './host.ts';
 import { map } from './map.ts';
 import { commits, heap, reads } from './memory.ts';
@@ -48,6 +49,7 @@ const ROWS: readonly Row[] = [
   pauses,
   queue,
   map,
+  functions,
   scale,
   host,
   changes,
