@@ -34,6 +34,23 @@ export function messageOf(error: unknown, depth = 0): string {
   }
 }
 
+/**
+ * Adds to {@link messageOf} what the client of a service keeps outside the message: a code, an HTTP status, and a name
+ * such as `AccessDenied`. The message of the AWS SDK can be just `UnknownError`.
+ */
+export function serviceFailureOf(error: unknown): string {
+  const message = messageOf(error);
+  const details = new Set(withCauses(error).flatMap((one) => orElse(() => detailsOf(one), [])));
+  const missing = [...details].filter((detail) => !message.includes(detail));
+  return missing.length === 0 ? message : `${message} (${missing.join(', ')})`;
+}
+
+function detailsOf(error: unknown): string[] {
+  const { name, code, statusCode, $metadata } = Object(error);
+  const status: unknown = $metadata?.httpStatusCode ?? statusCode;
+  return [/Error$/.test(name) ? '' : name, code, status && `HTTP ${status}`].filter(Boolean).map(String);
+}
+
 /** An error, followed by the chain of its causes. */
 export function withCauses(error: unknown): unknown[] {
   const chain: unknown[] = [];

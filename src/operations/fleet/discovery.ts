@@ -1,4 +1,4 @@
-import { asError } from '../../base/util/assert.ts';
+import { serviceFailureOf } from '../../base/util/exceptions.ts';
 import { OutageLog } from '../../base/util/outage-log.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -96,6 +96,6 @@ async function discover({ source, port, resolver }: DiscoveryHost): Promise<Disc
       failures: results.filter((hosts) => typeof hosts === 'string'),
     };
   } catch (error) {
-    return { addresses: [], failures: [`discover failed: ${asError(error).message}`] };
+    return { addresses: [], failures: [`discover failed: ${serviceFailureOf(error)}`] };
   }
 }

@@ -1,5 +1,6 @@
 import type { BackupStore } from '../../../api/backups.ts';
-import { asError } from '../../../base/util/assert.ts';
+import { ZabError } from '../../../base/model/errors.ts';
+import { serviceFailureOf } from '../../../base/util/exceptions.ts';
 import { LogThrottle } from '../../../base/util/log-throttle.ts';
 import { Timer } from '../../../io/async/timer.ts';
 import { abortable, sleep } from '../../../io/async/waits.ts';
@@ -27,6 +28,13 @@ type Progress = (extension?: number) => boolean;
 
 /** What a store's `read` returns. It can be a stream of Node.js. */
 type Content = AsyncIterable<Uint8Array> & { destroy?(): void; on?(event: 'error', listener: () => void): void };
+
+/** Callers report only the message, so it must have the cause. The library's own errors keep their class. */
+function explained(error: unknown): Error {
+  if (error instanceof ZabError) return error;
+  const message = serviceFailureOf(error);
+  return error instanceof Error && error.message === message ? error : new Error(message, { cause: error });
+}
 
 /** The only caller of a store's methods. Every call has a timeout, and rejects with ABORTED when `signal` aborts. */
 export class StoreClient {
@@ -119,7 +127,7 @@ export class StoreClient {
       };
       progress();
       // A method of the application's store can also throw synchronously.
-      new Promise<T>((done) => done(call(progress))).then(resolve, (error) => reject(asError(error)));
+      new Promise<T>((done) => done(call(progress))).then(resolve, (error) => reject(explained(error)));
       return () => {
         isOver = true;
         timer.clear();

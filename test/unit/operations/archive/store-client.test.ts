@@ -5,8 +5,10 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
+import { ZabError } from '../../../../src/base/model/errors.ts';
 import { nodeFileSystem } from '../../../../src/nodejs/disk/file-system.ts';
 import { directoryStore } from '../../../../src/operations/archive/store/directory-store.ts';
+import { BadBackup } from '../../../../src/operations/archive/store/download.ts';
 import { StoreClient } from '../../../../src/operations/archive/store/store-client.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
@@ -181,4 +183,33 @@ test('a listing that does not consist of names is a failure, and not an empty st
   for (const listed of [undefined, { Contents: [] }, [{ Key: 'a' }]])
     await expect(clientOf({ list: async () => listed }).list()).rejects.toThrow('must resolve to an array of names');
   expect(await clientOf({ list: async () => ['a', undefined] }).list()).toEqual(['a']);
+});
+
+describe('the message of a failure', () => {
+  const failure = (message: string, fields: object) => Object.assign(new Error(message), fields);
+  const refused = Object.assign(new AggregateError([new Error('connect ECONNREFUSED ::1:9000')]), {
+    code: 'ECONNREFUSED',
+  });
+
+  test.for<[string, unknown]>([
+    ['AggregateError: connect ECONNREFUSED ::1:9000', refused],
+    ['fetch failed: AggregateError: connect ECONNREFUSED ::1:9000', new TypeError('fetch failed', { cause: refused })],
+    ['fetch failed: Error (ETIMEDOUT)', new TypeError('fetch failed', { cause: failure('', { code: 'ETIMEDOUT' }) })],
+    ['aborted (ECONNRESET)', failure('aborted', { code: 'ECONNRESET' })],
+    ['RestError (HTTP 403)', failure('', { name: 'RestError', statusCode: 403 })],
+    ['no space (507)', { message: 'no space', code: 507 }],
+    ['{"code":"EIO"}', { code: 'EIO' }],
+    ['undefined', undefined],
+  ])('has its cause: %s', async ([message, cause]) => {
+    const fail = () => Promise.reject(cause);
+    const client = clientOf({ list: fail, write: fail, read: fail, remove: fail });
+    const calls = [client.list(), client.write('a', [PIECE]), client.read('a', () => {}, 'small'), client.remove('a')];
+    const rejected = { status: 'rejected', reason: expect.objectContaining({ message, cause }) };
+    expect(await Promise.allSettled(calls)).toEqual(Array(4).fill(rejected));
+  });
+
+  test('leaves the errors of the library as they are', async () => {
+    for (const error of [new ZabError('STORAGE_FAILED', 'no disk'), new BadBackup('cut off')])
+      await expect(clientOf({ list: () => Promise.reject(error) }).list()).rejects.toBe(error);
+  });
 });

@@ -206,3 +206,11 @@ test('a serving instance logs that discovery hangs, and that it has recovered', 
   rig.dnsDelay = () => 1;
   await until(rig, () => hasLine(rig, /^discovery works again$/));
 });
+
+test('an instance logs the cause of a failure of its discover function', async () => {
+  using rig = new FleetRig({ seed: 1, voters: 3 });
+  const cause = Object.assign(new AggregateError([]), { code: 'ECONNREFUSED' });
+  rig.deployment = { ...rig.deployment, discover: () => Promise.reject(new TypeError('fetch failed', { cause })) };
+  rig.boot(rig.add());
+  await until(rig, () => hasLine(rig, /discover failed: fetch failed: AggregateError \(ECONNREFUSED\)/));
+});
