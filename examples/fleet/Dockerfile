@@ -2,7 +2,9 @@
 FROM node:22-slim AS build
 WORKDIR /app
 COPY . .
-RUN npm install && npx --yes esbuild service.ts --bundle --platform=node --format=esm --target=node22 --outfile=service.mjs
+# The banner lets CommonJS dependencies, such as the AWS SDK, require the modules of Node.js.
+RUN npm install && npx --yes esbuild service.ts --bundle --platform=node --format=esm --target=node22 --outfile=service.mjs \
+  --banner:js="const require = (await import('node:module')).createRequire(import.meta.url);"
 
 FROM node:22-slim
 RUN install --directory --owner=node /data /backups
