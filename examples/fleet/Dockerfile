@@ -7,7 +7,8 @@ RUN npm install && npx --yes esbuild service.ts --bundle --platform=node --forma
   --banner:js="const require = (await import('node:module')).createRequire(import.meta.url);"
 
 FROM node:22-slim
-RUN install --directory --owner=node /data /backups
+# The image has no directory for backups, so that they fail if their volume is not mounted.
+RUN install --directory --owner=node /data
 USER 1000
 COPY --from=build /app/service.mjs /app/service.mjs
 ENV DATA_DIR=/data METRICS_PORT=7000

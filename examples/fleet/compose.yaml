@@ -14,6 +14,8 @@ x-instance: &instance
     SECRET: ${SECRET:?store a secret in .env, as the top of compose.yaml shows}
     ENSEMBLE_ID: ${ENSEMBLE_ID:-}
     BACKUP_DIR: /backups # in production, mount storage that outlives this machine
+  depends_on:
+    backups-owner: { condition: service_completed_successfully }
   ports:
     - "127.0.0.1::8080"
   restart: unless-stopped
@@ -35,5 +37,16 @@ services:
   flags3: { <<: *instance, hostname: flags3, volumes: ["data3:/data", "backups:/backups"] }
   flags4: { <<: *instance, hostname: flags4, volumes: ["data4:/data", "backups:/backups"] }
   flags5: { <<: *instance, hostname: flags5, volumes: ["data5:/data", "backups:/backups"] }
+  # A new volume belongs to root, because the image has no /backups. This service gives it to the user of the instances,
+  # and exits. Remove it, and `depends_on` above, if you mount storage that user 1000 can write to.
+  backups-owner:
+    build: .
+    user: root
+    command: [chown, "1000:1000", /backups]
+    volumes: ["backups:/backups"]
+    network_mode: none
+    read_only: true
+    cap_drop: [ALL]
+    cap_add: [CHOWN]
 
 volumes: { data1: {}, data2: {}, data3: {}, data4: {}, data5: {}, backups: {} }

@@ -35,7 +35,8 @@ const compose = (words: string): Promise<string> => shell(`docker compose ${word
 const urlOf = async (service: string): Promise<URL> => new URL(`http://${await compose(`port ${service} 8080`)}/flags`);
 
 async function expectContainers(format: string, value: string): Promise<void> {
-  const lines = await shell(`docker inspect --format '${format}' $(docker compose ps --all --quiet)`);
+  const ids = `docker compose ps --all --quiet ${SERVICES.join(' ')}`;
+  const lines = await shell(`docker inspect --format '${format}' $(${ids})`);
   expect(lines.split('\n')).toEqual(SERVICES.map(() => value));
 }
 
@@ -85,6 +86,12 @@ test('the commands of the header start the fleet and list it', async () => {
   await shell(UP);
   expect((await shell(PS)).match(/\(healthy\)/g)).toHaveLength(SERVICES.length);
   await expectHealthy();
+});
+
+test('the backups reach their volume, and the image has no directory for them', async () => {
+  await eventually('a backup', async () => /^backup\.flags\./m.test(await compose('exec -T flags1 ls /backups')));
+  const image = await shell("docker inspect --format '{{.Image}}' $(docker compose ps --quiet flags1)");
+  expect((await shell(`docker run --rm --network none ${image} ls /`)).split('\n')).not.toContain('backups');
 });
 
 test('the budget follows from the memory limit', async () => {

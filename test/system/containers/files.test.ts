@@ -12,7 +12,8 @@ const SHUTDOWN = 30_000;
 const MARGIN = 2000;
 
 const example = (name: string): string => readText(`examples/fleet/${name}`);
-const { services, volumes } = parse(example('compose.yaml'), { merge: true });
+const { services: allServices, volumes } = parse(example('compose.yaml'), { merge: true });
+const { 'backups-owner': owner, ...services } = allServices;
 const objects = parseAllDocuments(example('kubernetes.yaml')).map((document) => document.toJS());
 const pod = objects.find(({ kind }) => kind === 'StatefulSet').spec.template.spec;
 const [container] = pod.containers;
@@ -47,6 +48,20 @@ describe.for(Object.keys(services))('the Compose service %s', (name) => {
     expect(numberIn(service.mem_limit, /^(\d+)m$/)).toBeGreaterThanOrEqual(256);
     expect(1000 * numberIn(service.stop_grace_period, /^(\d+)s$/)).toBeGreaterThan(stopTime(example('service.ts')));
   });
+});
+
+test('the image has no directory for backups, and Compose gives their volume to its user before an instance starts', () => {
+  const directory = services.flags1.environment.BACKUP_DIR;
+  expect(example('Dockerfile')).not.toContain(directory);
+  const user = numberIn(example('Dockerfile'), /^USER (\d+)$/m);
+  expect(owner).toMatchObject({
+    user: 'root',
+    cap_add: ['CHOWN'],
+    command: ['chown', `${user}:${user}`, directory],
+    volumes: [`backups:${directory}`],
+  });
+  for (const name of Object.keys(services))
+    expect(services[name].depends_on).toEqual({ 'backups-owner': { condition: 'service_completed_successfully' } });
 });
 
 test('the secret is stored where every command of Compose finds it, and stays out of the build', () => {
