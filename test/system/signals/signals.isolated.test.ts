@@ -101,6 +101,19 @@ test.runIf(has('promtool')).each([1, 3])(
   },
 );
 
+test.runIf(has('promtool'))('a fleet whose instances have all vanished raises the alerts', async () => {
+  using fleet = new WatchedFleet();
+  await fleet.sim.start();
+  await fleet.sim.advance(3000);
+  await fleet.record();
+  for (const id of fleet.sim.servers) fleet.sim.crash(id);
+  expect((await fleet.record()).size).toBe(0);
+  fleet.expectAlerts([]);
+  fleet.hold();
+  fleet.expectAlerts(['FleetCannotLoseAVoter', 'BackupIsOld']);
+  fleet.checkAlerts();
+});
+
 test('a real process reports its budget, its heap and a blocked event loop', async () => {
   const memoryBudget = 2 ** 22;
   await using node = await createEnsembleNode({

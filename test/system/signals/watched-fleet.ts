@@ -83,18 +83,20 @@ export class WatchedFleet extends Environment implements Disposable {
     this.#scrapes.push(...Array(31).fill(this.#scrapes.at(-1)));
   }
 
-  /** Demands that exactly these alerts fire at the last record. {@link checkAlerts} verifies it. */
+  /** Demands that exactly these alerts fire at the last record, and for no other job. {@link checkAlerts} verifies it. */
   expectAlerts(names: readonly string[]): void {
     this.#expectations.push({
-      expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+      expr: 'group by (alertname, job) (ALERTS{alertstate="firing"})',
       eval_time: `${this.#scrapes.length - 1}m`,
-      exp_samples: names.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+      exp_samples: names.map((name) => ({ labels: `{alertname="${name}",job="shop"}`, value: 1 })),
     });
   }
 
   checkAlerts(): void {
     const file = join(temporaryDirectory('alerts'), 'test.json');
-    const tests = [{ interval: '1m', input_series: this.#series(), promql_expr_test: this.#expectations }];
+    const tests = [
+      { interval: '1m', input_series: [...this.#series(), ...this.#otherJobs()], promql_expr_test: this.#expectations },
+    ];
     writeFileSync(file, JSON.stringify({ rule_files: [join(root, RULES)], tests }));
     runChildSync('promtool', ['test', 'rules', file]);
   }
@@ -107,9 +109,23 @@ export class WatchedFleet extends Environment implements Disposable {
       return [...new Set(samples.flatMap(Object.keys))].flatMap((key) => {
         const [name, labels = '}'] = key.split('{');
         const values = samples.map((sample) => sample[key] ?? 'stale').join(' ');
-        return used.has(name) ? { series: `${name}{instance="${id}",${labels}`, values } : [];
+        return used.has(name) ? { series: `${name}{job="shop",instance="${id}",${labels}`, values } : [];
       });
     });
+  }
+
+  /** A healthy fleet with the same queues and schedules, a server that is no fleet, and another program. */
+  #otherJobs(): unknown[] {
+    const keys = new Set(this.#scrapes.flatMap((all) => [...all.values()].flatMap(Object.keys)));
+    const recipes = [...keys].filter((key) => /^(?:queue|schedule)_/.test(key));
+    const values = {
+      ...Object.fromEntries(recipes.map((key) => [key.replace('{', '{job="blog",'), 0])),
+      'failures_tolerated{job="blog"}': 1,
+      'backup_age_seconds{job="blog"}': 0,
+      'foreign_refusals_count{job="single"}': 0,
+      'up{job="database"}': 0,
+    };
+    return Object.entries(values).map(([series, value]) => ({ series, values: `${value}+0x${this.#scrapes.length}` }));
   }
 
   [Symbol.dispose](): void {
