@@ -41,8 +41,7 @@ export function messageOf(error: unknown, depth = 0): string {
 export function serviceFailureOf(error: unknown): string {
   const message = messageOf(error);
   const details = new Set(withCauses(error).flatMap((one) => orElse(() => detailsOf(one), [])));
-  const missing = [...details].filter((detail) => !message.includes(detail));
-  return missing.length === 0 ? message : `${message} (${missing.join(', ')})`;
+  return details.size === 0 ? message : `${message} (${[...details].join(', ')})`;
 }
 
 function detailsOf(error: unknown): string[] {

@@ -1,7 +1,8 @@
-import { createHash, getFips, randomBytes } from 'node:crypto';
+import crypto, { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -15,8 +16,6 @@ import { temporaryDirectory } from '../../support/directories.ts';
 import { BUCKET, localStore, PREFIX } from './local-store.ts';
 
 /* Runs examples/s3-store.ts against a server on loopback that has the rules and the faults which rclone lacks. */
-
-vi.mock('node:crypto', async (original) => ({ ...(await original<object>()), getFips: vi.fn(() => 0) }));
 
 const PART = 8 << 20;
 
@@ -111,7 +110,12 @@ describe('each upload has one checksum, as Object Lock requires', () => {
   });
 
   test('it is CRC32 in FIPS mode', async () => {
-    vi.mocked(getFips).mockReturnValueOnce(1);
+    const getFips = vi.spyOn(crypto, 'getFips').mockReturnValue(1);
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      getFips.mockRestore();
+      syncBuiltinESMExports();
+    });
     const { uploads, start, end } = await upload();
     const sums = uploads.map(({ body }) =>
       Buffer.from(crc32(body).toString(16).padStart(8, '0'), 'hex').toString('base64'),
@@ -155,9 +159,9 @@ describe('a status of 200 that is not from S3 rejects', () => {
 });
 
 test.for<[string, Reply]>([
-  ['UnknownError (HTTP 403)', [403]],
+  ['UnknownError (Unknown, HTTP 403)', [403]],
   ['UnknownError (AccessDenied, HTTP 403)', [403, '<Error><Code>AccessDenied</Code></Error>']],
-  ['UnknownError (HTTP 502)', [502, '<html><body>Bad Gateway</body></html>']],
+  ['UnknownError (Unknown, HTTP 502)', [502, '<html><body>Bad Gateway</body></html>']],
 ])('a fleet reports a failure without a message as %s', async ([message, reply]) => {
   const { store } = await startService({ ListObjectsV2: reply });
   await expect(new StoreClient(store, systemClock(), () => {}, undefined).list()).rejects.toMatchObject({ message });

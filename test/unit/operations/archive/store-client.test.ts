@@ -192,13 +192,16 @@ describe('the message of a failure', () => {
   });
 
   test.for<[string, unknown]>([
-    ['AggregateError: connect ECONNREFUSED ::1:9000', refused],
-    ['fetch failed: AggregateError: connect ECONNREFUSED ::1:9000', new TypeError('fetch failed', { cause: refused })],
+    ['AggregateError: connect ECONNREFUSED ::1:9000 (ECONNREFUSED)', refused],
+    [
+      'fetch failed: AggregateError: connect ECONNREFUSED ::1:9000 (ECONNREFUSED)',
+      new TypeError('fetch failed', { cause: refused }),
+    ],
     ['fetch failed: Error (ETIMEDOUT)', new TypeError('fetch failed', { cause: failure('', { code: 'ETIMEDOUT' }) })],
     ['aborted (ECONNRESET)', failure('aborted', { code: 'ECONNRESET' })],
     ['RestError (HTTP 403)', failure('', { name: 'RestError', statusCode: 403 })],
     ['no space (507)', { message: 'no space', code: 507 }],
-    ['{"code":"EIO"}', { code: 'EIO' }],
+    ['{"code":"EIO"} (EIO)', { code: 'EIO' }],
     ['undefined', undefined],
   ])('has its cause: %s', async ([message, cause]) => {
     const fail = () => Promise.reject(cause);
