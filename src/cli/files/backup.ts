@@ -1,9 +1,12 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Backup, backup, formatZxid, restore, systemClock } from '../../index.ts';
+import { Disk } from '../../io/storage/disk.ts';
 import { nodeFileSystem } from '../../nodejs/disk/file-system.ts';
+import { nodeGunzip } from '../../nodejs/disk/gunzip.ts';
 import { isServerDirectory } from '../../operations/archive/backup.ts';
-import { newestIn } from '../../operations/archive/store/newest-in.ts';
+import { onlyBackupIn } from '../../operations/archive/only-backup.ts';
+import { runToCompletion } from '../../operations/archive/run-steps.ts';
 import { secretOf } from '../connection/options.ts';
 import { MOMENT_USAGE, readMoment } from '../moments/moment.ts';
 import type { Output } from '../output.ts';
@@ -35,7 +38,8 @@ ${EXITS}`;
 
 const RESTORE_USAGE = `Usage: zab-ensemble restore [options] <backup> <dataDir | zoo.cfg | http://host:port,...>
 
-The backup is a file with any name, or a directory, whose newest backup is used.
+The backup is a file with any name, or a directory with one backup. If the directory has several,
+the command lists them and changes nothing.
 
 Into an empty data directory: verifies what was written, and also takes a copy of a data directory.
 A fleet is founded from one such directory. Static members each need one before any of them starts.
@@ -107,20 +111,22 @@ async function restoreRunning(
   // An ensemble that requires no authentication accepts any digest.
   const given = [secret && `secret ${secret}`, values.auth?.replace(':', ' ')].flatMap((identity) => identity || []);
   const identities = given.length > 0 ? given : ['digest restore:restore'];
-  const file = (await stat(source)).isDirectory() ? await newestBackupIn(source) : source;
+  const file = (await stat(source)).isDirectory() ? await backupFileIn(source) : source;
   const leader = await restoreLive({ file, urls, identities, timeout }, output);
   output.line(output.isJson ? jsonText({ file, leader }) : `restored ${file} through ${leader}`);
   await output.flush();
   return EXIT.ok;
 }
 
-async function newestBackupIn(directory: string): Promise<string> {
+async function backupFileIn(directory: string): Promise<string> {
   const names = await readdir(directory);
-  const host = { fs: nodeFileSystem(), clock: systemClock() };
-  const newest = isServerDirectory(directory, names) ? undefined : await newestIn(directory, names, host);
-  if (newest === undefined)
+  const disk = new Disk(nodeFileSystem(), false, nodeGunzip);
+  const only = isServerDirectory(directory, names)
+    ? undefined
+    : await runToCompletion(systemClock(), onlyBackupIn(disk, directory, names), undefined);
+  if (only === undefined)
     throw new UsageError(`${directory} holds no backup: "backup" makes one from a data directory`);
-  return join(directory, newest.name);
+  return join(directory, only.name);
 }
 
 const modeOf = (values: { readonly 'file-mode'?: string }, key: string | undefined): number | undefined =>

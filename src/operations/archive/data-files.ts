@@ -15,6 +15,7 @@ import {
 } from '../../io/storage/layout.ts';
 import { ownsRecordedLog, readLogId, readMarker } from '../../io/storage/log-dir-marker.ts';
 import { isMarker } from '../../io/storage/quarantine.ts';
+import { isSnappy } from '../../io/storage/snappy.ts';
 import type { Steps } from '../../io/storage/steps.ts';
 import { readWatermark, type Watermark } from '../../io/storage/watermark.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -85,6 +86,13 @@ export function* namesIfDirectory(disk: Disk, path: string): Steps<readonly stri
     if (error instanceof DiskError && (error.code === 'ENOTDIR' || error.code === 'ENOENT')) return undefined;
     throw error;
   }
+}
+
+/** How a backup is compressed, whatever its name. */
+export function* compressionOf(disk: Disk, path: string): Steps<SnapshotFile['compression']> {
+  const start = (yield* disk.readStart(path, 2)) ?? [];
+  if (start[0] === 0x1f && start[1] === 0x8b) return 'gzip';
+  return isSnappy(start) ? 'snappy' : 'none';
 }
 
 /** Whether a file next to the snapshots shows that the history there is obsolete. */

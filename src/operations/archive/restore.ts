@@ -4,7 +4,6 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { Disk } from '../../io/storage/disk.ts';
 import { parentDirOf, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../../io/storage/layout.ts';
 import { openDirs, storeDirsOf } from '../../io/storage/placement.ts';
-import { isSnappy } from '../../io/storage/snappy.ts';
 import { type Steps, step } from '../../io/storage/steps.ts';
 import { EMPTY_WATERMARK, encodeSlot, SLOT_BYTES } from '../../io/storage/watermark.ts';
 import { JuteWriter } from '../../io/wire/jute.ts';
@@ -18,10 +17,9 @@ import {
   store,
   summaryOf,
 } from './backup.ts';
-import { type ArchiveOptions, checkPaths, findFiles, namesIfDirectory } from './data-files.ts';
+import { type ArchiveOptions, checkPaths, compressionOf, findFiles, namesIfDirectory } from './data-files.ts';
+import { onlyBackupIn } from './only-backup.ts';
 import { runToCompletion } from './run-steps.ts';
-import type { StoredBackup } from './store/backup-names.ts';
-import { newestIn } from './store/newest-in.ts';
 
 /**
  * Restores a backup into a new server's empty data directory. The output depends only on the backup, so the directories
@@ -103,13 +101,11 @@ function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps
   if (names === undefined) return readFile(disk, source, options);
   if (isServerDirectory(source, names)) return readWithRetry(() => findFiles(source, options, source), options);
   if (names.includes('version-2')) return readWithRetry(() => findFiles(source, options), options);
-  const newest = yield* step<StoredBackup | undefined>(
-    (done) => void newestIn(source, names, options).then((found) => done(null, found), done),
-  );
-  if (newest === undefined)
+  const only = yield* onlyBackupIn(disk, source, names);
+  if (only === undefined)
     throw badArgument(`${source} holds no backup named snapshot.<zxid> or backup.…: specify the file itself`);
-  const path = `${source}/${newest.name}`;
-  return readBackup(disk, { path, zxid: newest.zxid, compression: yield* compressionOf(disk, path) });
+  const path = `${source}/${only.name}`;
+  return readBackup(disk, { path, zxid: only.zxid, compression: yield* compressionOf(disk, path) });
 }
 
 function* readBackup(disk: Disk, file: SnapshotFile): Steps<ReadState> {
@@ -129,12 +125,6 @@ function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<Rea
   throw badArgument(
     `${path} is not a valid backup: the files next to it continue to ${formatZxid(tree.lastZxid)}. Restore ${directory} to include them`,
   );
-}
-
-function* compressionOf(disk: Disk, path: string): Steps<SnapshotFile['compression']> {
-  const start = (yield* disk.readStart(path, 2)) ?? [];
-  if (start[0] === 0x1f && start[1] === 0x8b) return 'gzip';
-  return isSnappy(start) ? 'snappy' : 'none';
 }
 
 function* requireEmpty(disk: Disk, directory: string, allowed: RegExp): Steps<void> {

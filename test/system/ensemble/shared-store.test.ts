@@ -38,12 +38,10 @@ test('each fleet restores its own latest backup, whoever took it', async () => {
     await using node = await start(name, `new-${name}`, { to, restore: true, readOnly: true });
     expect(node.tree.getData('/orders')?.text()).toBe(name === 'third' ? undefined : name);
   }
-  await expect(restore(to, join(root, 'by-hand'))).rejects.toThrow(
-    'holds backups of the fleets staging and production',
-  );
+  await expect(restore(to, join(root, 'by-hand'))).rejects.toThrow(/(?=.*: fleet staging,)(?=.*: fleet production,)/s);
   const other = join(root, 'other');
   for (const directory of ['production', 'new-production']) await backup(join(root, directory), other);
-  await expect(restore(other, join(root, 'by-hand')), 'a rehearsal is no successor').rejects.toThrow('names no fleet');
+  await expect(restore(other, join(root, 'by-hand')), 'a rehearsal has no label').rejects.toThrow('names no fleet');
   await expect(start('third', 'unused', { to, readOnly: true })).rejects.toThrow('requires backups.restore');
 });
 

@@ -16,14 +16,13 @@ export class StoreCatalogue {
 
   constructor(
     private readonly store: StoreClient,
-    private readonly fleet: string | undefined,
+    private readonly fleet: string,
   ) {}
 
   async heartbeats(names: readonly string[]): Promise<Heartbeat[]> {
     const heartbeats: Heartbeat[] = [];
     for (const name of names)
-      if (this.fleet !== undefined && fleetOfHeartbeat(name) === this.fleet)
-        heartbeats.push(await readHeartbeat(this.store, name));
+      if (fleetOfHeartbeat(name) === this.fleet) heartbeats.push(await readHeartbeat(this.store, name));
     return heartbeats;
   }
 

@@ -30,7 +30,7 @@ interface History {
   readonly lastSeen: number;
 }
 
-export function chooseBackup(fleet: string | undefined, contents: StoreContents): BackupChoice {
+export function chooseBackup(fleet: string, contents: StoreContents): BackupChoice {
   const { backups } = contents;
   const backup = backups.find(({ origin }) => origin === undefined || origin.fleet === fleet);
   if (backup === undefined) return {};
@@ -45,7 +45,7 @@ export function chooseBackup(fleet: string | undefined, contents: StoreContents)
 }
 
 /** By descending zxid. */
-function historiesOf(fleet: string | undefined, { backups, heartbeats }: StoreContents): History[] {
+function historiesOf(fleet: string, { backups, heartbeats }: StoreContents): History[] {
   const histories = new Map<string, History>();
   for (const backup of backups) {
     const { origin } = backup;

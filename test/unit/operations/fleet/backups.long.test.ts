@@ -1,7 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { epochOf } from '../../../../src/base/model/zxid.ts';
-import { newestIn } from '../../../../src/operations/archive/store/newest-in.ts';
 import { clockEpoch } from '../../../../src/server/replica/restored-state.ts';
 import { THREAD_FIRST } from '../../../support/thorough.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
@@ -94,16 +93,13 @@ test.each([3, 5])(
   },
 );
 
-test('a fleet restores no backup of a fleet with another name, and the command chooses neither', async () => {
+test('a fleet restores no backup of a fleet with another name', async () => {
   using rig = prepare(3, true);
   const name = addBackup(rig.sim, rig.store);
   rig.store.entries.set(`${name.replace('shop', 'staging').slice(0, -1)}9`, rig.store.entries.get(name)!);
   rig.bootAll();
   await rig.settle();
   expect(linesWith(rig, 'founded from')).toEqual([expect.stringMatching(`${name}. Later writes are lost$`)]);
-  await expect(newestIn('/backups', [...rig.store.entries.keys()], rig.sim)).rejects.toThrow(
-    'holds backups of the fleets',
-  );
 });
 
 test.each([
