@@ -63,11 +63,11 @@ async function run(start: ThreadStart): Promise<void> {
   const logger: Logger = (level, ...line) =>
     void ((start.isVerbose || isWarning(level)) && lines.logger(level, ...line));
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';
-  const { hangTimeout, form } = start;
+  const { hangTimeout, form, fleet } = start;
   const plan = planReplicaThread({ ...(await optionsOf(start, logger)), logger, audit }, form, NODE_JS);
   lines.account = plan.resolved.account;
   if (start.search !== undefined) return search(start.search, { ...plan.seams, logger });
-  assembleReplicaThread(withDirectoryCheck(plan), { link, services: servicesOf(plan), hangTimeout, lines });
+  assembleReplicaThread(withDirectoryCheck(plan), { link, services: servicesOf(plan), fleet, hangTimeout, lines });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

@@ -15,6 +15,7 @@ import type { InstanceHost } from '../operations/fleet/instance-host.ts';
 import type { LocalNode, NodeExtras } from '../server/node/ensemble-node.ts';
 import { joinEnsemble } from '../server/node/joining/join.ts';
 import { MemberSearch } from '../server/node/joining/member-search.ts';
+import type { OwnFleet } from '../server/node/service.ts';
 import { StartReport } from '../server/node/start-report.ts';
 import type { ResolvedBackups } from '../server/options/backups.ts';
 import { clientOf } from '../server/options/open-ports.ts';
@@ -98,19 +99,19 @@ export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> |
  */
 function buildNode(
   plan: NodePlan,
-  { services = [], startReport }: Pick<NodeExtras, 'services' | 'startReport'> = {},
+  { services = [], startReport, fleet }: Pick<NodeExtras, 'services' | 'startReport' | 'fleet'> = {},
 ): AssembledNode {
   const { resolved, thread } = plan;
   const { audit, dataDir, storage, fileMode } = plan.options;
   // A thread creates its own HTTP services. Invalid certificates must still be reported now instead of on start.
   const ports = servicesOf(plan);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
-  const parts = { sessionRecord, startReport };
+  const parts = { sessionRecord, startReport, fleet };
   if (thread === null) return assembleNode(withDirectoryCheck(plan), { ...parts, services: [...ports, ...services] });
   return assembleApplication(resolved, {
     ...parts,
     services,
-    open: () => startThread(`replica ${resolved.id}`, thread),
+    open: () => startThread(`replica ${resolved.id}`, { ...thread, fleet }),
     audit: typeof audit === 'function' ? audit : undefined,
   });
 }
@@ -161,6 +162,7 @@ async function startInFleet(given: FleetOptions): Promise<EnsembleNode> {
   const { dataDir, fileMode, signal } = checked;
   const { clock, random, releaseTimeout } = provisional.resolved;
   checkCertificates(provisional);
+  const own: OwnFleet = { name: fleet.name, isRehearsal: backups?.readOnly === true };
   let assembled: AssembledNode;
   const host: InstanceHost = {
     ...provisional.options,
@@ -175,7 +177,7 @@ async function startInFleet(given: FleetOptions): Promise<EnsembleNode> {
     clock,
     random,
     releaseTimeout,
-    create: (found, service) => (assembled = buildNode(final(found), { services: [service] })),
+    create: (found, service) => (assembled = buildNode(final(found), { services: [service], fleet: own })),
   };
   const job = backups && fleetBackups(withAbsoluteStore(backups), fleet.name, nodeFileSystem({ fileMode }), host);
   const node = await startInDirectory(checked, () => startInstance(fleet, { ...host, backups: job?.source }));

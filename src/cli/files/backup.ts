@@ -46,11 +46,13 @@ A fleet is founded from one such directory. Static members each need one before 
 
 Into a running ensemble, which needs the option admin.restore: replaces its whole state. The URLs are
 those of admin ports, among which it finds the leader. A name stands for all its addresses.
+It refuses a backup that names another fleet.
 
   --file-mode MODE    the mode of new files, such as 0640; the default is fileMode in zoo.cfg, or 0600
   --secret-file FILE  the client secret, in the first line (default: the variable ZAB_CLIENT_SECRET)
   --auth digest:USER:PASSWORD
                       a super user, if ACLs restrict any znode
+  --force             restore a running ensemble from the backup of another fleet
   --timeout MS        how long to look for the leader (default 60000)
   --json              print JSON
 
@@ -60,6 +62,7 @@ const RESTORE_OPTIONS = {
   ...FILE_MODE_OPTION,
   'secret-file': { type: 'string' },
   auth: { type: 'string' },
+  force: { type: 'boolean' },
   timeout: { type: 'string', default: '60000' },
 } as const;
 
@@ -88,6 +91,7 @@ export const restoreCommand: Subcommand<typeof RESTORE_OPTIONS> = {
   words: [2, 2],
   async run({ words: [source, place], values }, output) {
     if (isUrl(place)) return restoreRunning(resolve(source), place, values, output);
+    if (values.force) throw new UsageError('--force has no effect on a restore into a directory');
     const { dataDir, dataLogDir, fileMode: key } = await findDirectories(place);
     const fileMode = modeOf(values, key);
     const restored = await restore(resolve(source), dataDir, { dataLogDir, fileMode, onProgress: progressOn(output) });
@@ -112,7 +116,7 @@ async function restoreRunning(
   const given = [secret && `secret ${secret}`, values.auth?.replace(':', ' ')].flatMap((identity) => identity || []);
   const identities = given.length > 0 ? given : ['digest restore:restore'];
   const file = (await stat(source)).isDirectory() ? await backupFileIn(source) : source;
-  const leader = await restoreLive({ file, urls, identities, timeout }, output);
+  const leader = await restoreLive({ file, urls, identities, timeout, force: values.force === true }, output);
   output.line(output.isJson ? jsonText({ file, leader }) : `restored ${file} through ${leader}`);
   await output.flush();
   return EXIT.ok;

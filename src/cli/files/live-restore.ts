@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import * as http from 'node:http';
 import * as https from 'node:https';
+import { basename } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZabError } from '../../index.ts';
@@ -24,6 +25,8 @@ export interface LiveRestore {
   readonly identities: string[];
   /** How long to look for a leader, in ms. */
   readonly timeout: number;
+  /** Whether the backup may be that of another fleet. */
+  readonly force: boolean;
 }
 
 interface Reply {
@@ -35,7 +38,7 @@ export const isUrl = (place: string): boolean => /^https?:\/\//.test(place);
 
 /** Resolves to the URL of the leader that has restored the file. Only a request that changed nothing is repeated. */
 export async function restoreLive(restore: LiveRestore, output: Output): Promise<string> {
-  const urls = restore.urls.split(',').map(commandUrl);
+  const urls = restore.urls.split(',').map((text) => commandUrl(text, restore));
   const deadline = performance.now() + restore.timeout;
   const reasons = new Map<string, string>();
   do {
@@ -67,9 +70,11 @@ export async function restoreLive(restore: LiveRestore, output: Output): Promise
 const isTransient = (status: number, reason: string): boolean =>
   status === 0 || status === 409 || (status === 503 && !reason.includes('is disabled'));
 
-function commandUrl(text: string): URL {
+/** The server gets the name of the file, which can show the fleet of a backup that has no label. */
+function commandUrl(text: string, { file, force }: LiveRestore): URL {
   if (!isUrl(text) || !URL.canParse(text)) throw new UsageError(`${text} is not the URL of an admin port`);
-  return new URL('commands/restore', text.endsWith('/') ? text : `${text}/`);
+  const query = new URLSearchParams({ file: basename(file), ...(force && { force: 'true' }) });
+  return new URL(`commands/restore?${query}`, text.endsWith('/') ? text : `${text}/`);
 }
 
 /** The status is 0 if the request has failed before its body was complete, and so without an effect. */

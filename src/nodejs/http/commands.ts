@@ -1,10 +1,14 @@
+import type { SnapshotSource } from '../../base/model/records.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
 import { type AdminCommand, COMMANDS, NOT_SERVING, runCommand } from '../../operations/admin/commands.ts';
 import { jsonPieces } from '../../operations/admin/json.ts';
 import { inSlices, Turns } from '../../operations/admin/pacing.ts';
 import { anyone, operators, readersOfAll } from '../../operations/admin/policy.ts';
 import { snapshotFile } from '../../operations/admin/snapshot-command.ts';
+import { backupName } from '../../operations/archive/store/backup-names.ts';
+import { labelled } from '../../operations/archive/store/label.ts';
 import { joined } from '../../server/client-port/long-reports.ts';
+import type { ServiceHost } from '../../server/node/service.ts';
 import type { ResolvedAdmin } from '../../server/options/http.ts';
 import { commandRefusal, commandResponse } from './command-response.ts';
 import { restoreRoute } from './restore.ts';
@@ -66,13 +70,20 @@ const snapshotRoute = ({ snapshot }: ResolvedAdmin, turns: Turns): Route => ({
 });
 
 /** Runs in the same turn as the policy, so the snapshot has the ACLs that were checked. */
-function download({ host: { report, audit }, caller }: HttpExchange, turns: Turns): HttpResponse {
+function download({ host, caller }: HttpExchange, turns: Turns): HttpResponse {
+  const { report, audit } = host;
   if (report.mode === null) return commandResponse({ command: 'snapshot', error: NOT_SERVING }, 503);
   const source = report.openSnapshot();
   audit?.command('snapshot', caller.ids, 'success');
   return {
     type: 'application/octet-stream',
     headers: { last_zxid: formatZxid(source.zxid) },
-    body: snapshotFile(source, turns),
+    body: snapshotFile(withLabel(source, host), turns),
   };
+}
+
+/** As in a backup that is made by hand, the state of a rehearsal gets no label. */
+function withLabel(source: SnapshotSource, { fleet, node, clock }: ServiceHost): SnapshotSource {
+  if (fleet === undefined || fleet.isRehearsal) return source;
+  return labelled(source, backupName(fleet.name, node.ensembleId as string, source.zxid, clock.wall()));
 }

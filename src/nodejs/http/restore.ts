@@ -6,8 +6,11 @@ import { monotonicNow } from '../../base/util/host-timers.ts';
 import { NOT_SERVING } from '../../operations/admin/commands.ts';
 import { ownersOfAll } from '../../operations/admin/policy.ts';
 import { readSnapshot, SnapshotTooLargeError } from '../../operations/admin/restore-command.ts';
+import { parseBackupName } from '../../operations/archive/store/backup-names.ts';
+import { originIn } from '../../operations/archive/store/label.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import type { ResolvedAdmin } from '../../server/options/http.ts';
+import type { ZnodeTree } from '../../tree/tree.ts';
 import { commandResponse } from './command-response.ts';
 import type { HttpExchange, Route } from './router.ts';
 import { bodyOf, type HttpResponse } from './server.ts';
@@ -31,7 +34,8 @@ const audit = ({ host, caller }: HttpExchange, result: AuditEntry['result']): vo
 
 /**
  * The command that replaces the state of the ensemble with the snapshot in the request body. Its status codes are those
- * of ZooKeeper 3.9. Nothing changes until the whole snapshot has been read and validated.
+ * of ZooKeeper 3.9, and 422 for the backup of another fleet. Nothing changes until the whole snapshot has been read and
+ * validated.
  */
 class RestoreCommand {
   readonly #interval: number;
@@ -86,6 +90,11 @@ class RestoreCommand {
         audit(exchange, 'failure');
         return failed(denied.status, denied.error);
       }
+      const foreign = foreignBackup(state.tree, exchange);
+      if (foreign !== undefined) {
+        audit(exchange, 'failure');
+        return failed(422, foreign);
+      }
       // From here on, the connection is idle until the ensemble has committed the state.
       request.socket.setTimeout(0);
       if (state.isExact === false)
@@ -117,6 +126,15 @@ class RestoreCommand {
       return failed(isUnknown || error.code === 'BAD_ARGUMENTS' ? 500 : 503, message);
     }
   }
+}
+
+/** Why a backup is not for this ensemble, unless it is forced. The parameter `file` can name one that has no label. */
+function foreignBackup(tree: ZnodeTree, { url: { searchParams }, host }: HttpExchange): string | undefined {
+  const origin = originIn(tree) ?? parseBackupName(searchParams.get('file') ?? '')?.origin;
+  if (origin === undefined || origin.fleet === host.fleet?.name || searchParams.get('force') === 'true')
+    return undefined;
+  const target = host.fleet === undefined ? 'not a fleet' : `the fleet ${host.fleet.name}`;
+  return `The backup is of the fleet ${origin.fleet}, but this ensemble is ${target}. Nothing was changed. To restore it anyway, pass --force (over HTTP, ?force=true)`;
 }
 
 /** The maximum snapshot size, in bytes. Paths and data take as much heap space as file space. */

@@ -2,6 +2,7 @@ import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { brotliDecompressSync } from 'node:zlib';
 import { ZabError } from '../../base/model/errors.ts';
 import type { SearchTarget } from '../../server/node/joining/member-search.ts';
+import type { OwnFleet } from '../../server/node/service.ts';
 import type { ResolvedThread } from '../../server/options/thread.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from '../../server/thread/link.ts';
 import { transferred } from '../../server/thread/transferred.ts';
@@ -11,6 +12,7 @@ import { workerScript } from '../package-files.ts';
 
 /** The `workerData` of a replica thread. */
 export interface ThreadStart extends ResolvedThread {
+  readonly fleet?: OwnFleet;
   /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
   readonly search?: SearchTarget;
 }

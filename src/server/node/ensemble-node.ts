@@ -116,6 +116,7 @@ type Guests = SessionHolder & { readonly isHung: boolean };
 /** What only some nodes have. */
 export interface NodeExtras {
   readonly services?: readonly Service[];
+  readonly fleet?: ServiceHost['fleet'];
   /** Creates the holder for the sessions of an application in another thread. */
   readonly guests?: (host: HolderHost) => Guests;
   /** Lists the watches of the application that `guests` represents. */
@@ -183,7 +184,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
-    { services = [], guests, guestWatches, sessionRecord, startReport, hasThread = false }: NodeExtras = {},
+    { services = [], fleet, guests, guestWatches, sessionRecord, startReport, hasThread = false }: NodeExtras = {},
   ) {
     super(logListenerErrors(options.applicationLogger));
     this.#services = services;
@@ -230,6 +231,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#holders = [this.#port.sessions, ...(this.#guests === null ? [] : [this.#guests]), this.#sessions];
     this.#serviceHost = {
       node: this,
+      fleet,
       report: this.#port.report,
       access,
       authentication,

@@ -14,9 +14,18 @@ import type { SavedState } from '../replica/restore.ts';
 
 export type PortName = keyof EnsembleNode['ports'];
 
+/** The fleet of which a node is an instance. */
+export interface OwnFleet {
+  readonly name: string;
+  /** Whether it only rehearses a restore, so that its state must not count as that of the real fleet. */
+  readonly isRehearsal: boolean;
+}
+
 /** The parts of a node that a {@link Service} can use. */
 export interface ServiceHost {
   readonly node: EnsembleNode;
+  /** Undefined for a single server and a static member. */
+  readonly fleet: OwnFleet | undefined;
   readonly report: PortView;
   readonly access: Access;
   readonly authentication: Authentication;

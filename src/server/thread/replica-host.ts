@@ -31,6 +31,7 @@ export interface ReplicaHostParts {
   /** For an instance of a fleet: what takes the application's guidance. It is called once the engine exists. */
   readonly guided?: () => Guided;
   readonly services?: readonly Service[];
+  readonly fleet?: NodeExtras['fleet'];
   readonly maxUnread?: number;
   /** How long the sessions of an unresponsive application are kept alive, in ms. @default 60000 */
   readonly hangTimeout?: number;
@@ -61,7 +62,7 @@ export class ReplicaHost {
   #silence = 0;
 
   constructor(options: ResolvedOptions, parts: ReplicaHostParts) {
-    const { link, engine, services, hangTimeout = 60_000, lines } = parts;
+    const { link, engine, services, fleet, hangTimeout = 60_000, lines } = parts;
     // A single transaction is no backlog, however large.
     const maxUnread = parts.maxUnread ?? Math.max(MAX_UNREAD, 2 * options.maxRequestBytes);
     const limits = new ReplicationLimits(options);
@@ -88,7 +89,7 @@ export class ReplicaHost {
       return this.#guests;
     };
     this.#watchQuery = new WatchQuery(options.clock, () => link.post({ kind: 'listWatches' }));
-    const extras: NodeExtras = { services, guests: newGuests, guestWatches: () => this.#watchQuery.ask() };
+    const extras: NodeExtras = { services, fleet, guests: newGuests, guestWatches: () => this.#watchQuery.ask() };
     this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, extras);
     const guided = parts.guided?.();
     this.#guided = guided;

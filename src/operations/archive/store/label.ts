@@ -1,17 +1,20 @@
 import type Long from 'long';
-import type { SnapshotDigest, SnapshotSink, ZnodeRecord } from '../../../base/model/records.ts';
+import type { SnapshotDigest, SnapshotSink, SnapshotSource, ZnodeRecord } from '../../../base/model/records.ts';
 import { compareZxid } from '../../../base/model/zxid.ts';
+import { octetsFromText } from '../../../base/util/bytes.ts';
 import type { Disk } from '../../../io/storage/disk.ts';
 import { identityIn } from '../../../io/storage/ensemble-files.ts';
 import { IDENTITY_FILE, INSTANCE_FILE } from '../../../io/storage/layout.ts';
 import type { Steps } from '../../../io/storage/steps.ts';
 import { CONFIG_PATH, LAST_BACKUP_PATH } from '../../../tree/paths.ts';
+import type { ZnodeTree } from '../../../tree/tree.ts';
+import { restorePoint } from '../../../tree/tree-diff.ts';
 import { parseIdentity } from '../../../zab/identity.ts';
 import { backupName, type Origin, parseBackupName } from './backup-names.ts';
 
 /*
- * The name of a backup that is made by hand does not say whose it is, so the file has a *label*: a comment in place of
- * the membership, with the name that an automatic backup would have. The digest does not cover that znode.
+ * A file can have any name, so a fleet's backup has a *label* that says whose it is: a comment in place of the
+ * membership, with the name that an automatic backup would have. The digest does not cover that znode.
  */
 
 const COMMENT = '# ';
@@ -35,6 +38,29 @@ function fleetIn(record: string): string | undefined {
   }
 }
 
+/** The snapshot of a live tree, with the label for the backup `name`. */
+export function labelled(source: SnapshotSource, name: string): SnapshotSource {
+  const data = octetsFromText(COMMENT + name);
+  return {
+    zxid: source.zxid,
+    head: source.head,
+    next: (limit) => source.next(limit).map((znode) => (znode.path === CONFIG_PATH ? { ...znode, data } : znode)),
+    digest: () => source.digest(),
+    close: () => source.close(),
+  };
+}
+
+/** Whose state the tree of a backup has. Undefined if it names no fleet. */
+export const originIn = (tree: ZnodeTree): Origin | undefined =>
+  originOf(tree.getData(CONFIG_PATH)?.text(), tree.getData(LAST_BACKUP_PATH)?.text(), restorePoint(tree.table));
+
+function originOf(config: string | undefined, lastBackup: string | undefined, lastRestore: Long): Origin | undefined {
+  if (config?.startsWith(COMMENT)) return parseBackupName(config.slice(COMMENT.length))?.origin;
+  // Release 0.5.0 wrote no label. Its last automatic backup is as good, unless the tree was restored since.
+  const last = parseBackupName(lastBackup ?? '');
+  return last !== undefined && compareZxid(last.zxid, lastRestore) >= 0 ? last.origin : undefined;
+}
+
 /** Checks that a backup is complete, and finds its label, without building a tree. */
 export class LabelSink implements SnapshotSink {
   #config: ZnodeRecord | undefined;
@@ -54,11 +80,6 @@ export class LabelSink implements SnapshotSink {
   }
 
   get origin(): Origin | undefined {
-    if (this.#config === undefined) return undefined;
-    const { data, pzxid: lastRestore } = this.#config;
-    if (data?.startsWith(COMMENT)) return parseBackupName(data.slice(COMMENT.length))?.origin;
-    // Release 0.5.0 wrote no label. Its last automatic backup is as good, unless the tree was restored since.
-    const last = parseBackupName(this.#lastBackup);
-    return last !== undefined && compareZxid(last.zxid, lastRestore) >= 0 ? last.origin : undefined;
+    return this.#config && originOf(this.#config.data ?? '', this.#lastBackup, this.#config.pzxid);
   }
 }
