@@ -9,7 +9,7 @@ import { markReplicaThread } from './nodejs/file-storage.ts';
 import { servicesOf } from './nodejs/http/services.ts';
 import { NODE_JS } from './nodejs/platform.ts';
 import type { ThreadStart } from './nodejs/thread/replica-thread.ts';
-import { withDirectoryCheck } from './nodejs/unused-directories.ts';
+import { checkBeforeFounding, checkedOpen } from './nodejs/unused-directories.ts';
 import type { Logger } from './seams/logger.ts';
 import { MemberSearch, type SearchDependencies, type SearchTarget } from './server/node/joining/member-search.ts';
 import { planReplicaThread } from './server/options/plan.ts';
@@ -66,8 +66,13 @@ async function run(start: ThreadStart): Promise<void> {
   const { hangTimeout, form, fleet } = start;
   const plan = planReplicaThread({ ...(await optionsOf(start, logger)), logger, audit }, form, NODE_JS);
   lines.account = plan.resolved.account;
-  if (start.search !== undefined) return search(start.search, { ...plan.seams, logger });
-  assembleReplicaThread(withDirectoryCheck(plan), { link, services: servicesOf(plan), fleet, hangTimeout, lines });
+  if (start.search !== undefined) await search(start.search, { ...plan.seams, logger });
+  else if (start.checksDirectories) checkBeforeFounding(plan.options);
+  else {
+    const parts = { link, services: servicesOf(plan), openStorage: checkedOpen(plan), fleet, hangTimeout, lines };
+    return void assembleReplicaThread(plan.resolved, parts);
+  }
+  post({ kind: 'ended', error: null });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

@@ -16,8 +16,8 @@ export interface EnsembleNodeOptions
     ClientSecurity {
   /**
    * The ZooKeeper data directory, which holds the transaction log, the snapshots and the epochs. Required unless
-   * `storage` is set; a log or snapshots here that `storage` does not use cause a warning. A relative path is
-   * resolved when the node is created.
+   * `storage` is set; a log or snapshots here that `storage` does not use fail the start with FOREIGN. A relative
+   * path is resolved when the node is created.
    */
   readonly dataDir?: string | undefined;
   /**

@@ -8,7 +8,7 @@ import type { ResolvedOptions } from '../server/options/resolve.ts';
 import type { ReplicaHooks } from '../server/replica/hooks.ts';
 import type { ExtensionHost } from '../server/replica/link-extension.ts';
 import { defaultSlicing, type Slicing } from '../server/replica/link-pacer.ts';
-import { type PeerState, Replica } from '../server/replica/replica.ts';
+import { type PeerState, Replica, type ReplicaWiring } from '../server/replica/replica.ts';
 import { identityOf, zabConfigOf } from '../server/replica/zab-config.ts';
 import { applicationOptions } from '../server/thread/application-options.ts';
 import { RemoteReplica, type RemoteReplicaParts } from '../server/thread/remote-replica.ts';
@@ -56,7 +56,7 @@ export function assembleNode(options: ResolvedOptions, parts: ReplicaParts): Ass
 
 /** Wires the driver to the seams in `options` and to its peer. A fleet adds a link extension, a guide and the autopilot. */
 function replicaSide(options: ResolvedOptions, parts: ReplicaParts): ReplicaSide {
-  const { services = [], slicing = defaultSlicing(options.clock) } = parts;
+  const { services = [], slicing = defaultSlicing(options.clock), openStorage } = parts;
   const fleet = FORMS[options.form].hasAutopilot
     ? late((host: ExtensionHost) => new FleetLinks(host, options.random))
     : undefined;
@@ -64,7 +64,7 @@ function replicaSide(options: ResolvedOptions, parts: ReplicaParts): ReplicaSide
   const autopilot = fleet ? [new AutopilotService(options.clock, fleet.get)] : [];
   const guide = fleet && { isLeaving: (id: number): boolean => fleet.get().isLeaving(id) };
   const peer = (state: PeerState): Peer => createPeer(options, slicing, state, guide);
-  const replica = engineOf((hooks) => new Replica(options, { hooks, slicing, peer, extensions }), parts);
+  const replica = engineOf((hooks) => new Replica(options, { hooks, slicing, peer, extensions, openStorage }), parts);
   return { replica, fleet, services: [...autopilot, ...services] };
 }
 
@@ -113,7 +113,7 @@ interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests' | 'guest
   readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }
 
-interface ReplicaParts extends NodeParts<Replica> {
+interface ReplicaParts extends NodeParts<Replica>, Pick<ReplicaWiring, 'openStorage'> {
   readonly slicing?: Slicing;
 }
 

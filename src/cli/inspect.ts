@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { type EnsembleNodeOptions, fileStorage, systemClock } from '../index.ts';
 import { Disk } from '../io/storage/disk.ts';
+import { refuseMarked } from '../nodejs/disk/storage-marker.ts';
 import { DryRunFileSystem } from '../nodejs/zoo-cfg/dry-run.ts';
 import { checkLogless } from '../operations/archive/completeness.ts';
 import { findFiles, locateLog, marksReplacement } from '../operations/archive/data-files.ts';
@@ -12,6 +13,7 @@ import type { Recovered, Storage } from '../seams/storage.ts';
 
 /** The storage of a server, whose changes never reach the disk. */
 export async function dryRunStorage({ dataDir = '', dataLogDir = dataDir }: EnsembleNodeOptions): Promise<Storage> {
+  refuseMarked(dataDir);
   const fs = new DryRunFileSystem();
   // A start would copy the log to a new dataLogDir, and this one would copy it to memory.
   const present = await runToCompletion(systemClock(), locateLog(new Disk(fs, false), dataDir, dataLogDir), undefined);

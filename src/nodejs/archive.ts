@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises';
+import { basename, dirname, resolve } from 'node:path';
 import type { ZnodeChange } from '../api/changes.ts';
 import { FILE_MODE_RULE, isFileMode } from '../base/util/file-mode.ts';
 import { checkNames } from '../base/validation/rules.ts';
 import { badArgument } from '../client/session/arguments.ts';
-import { defaultLogger } from '../client/session/logging.ts';
 import { WAIT_FILE } from '../io/storage/layout.ts';
 import { isMarker } from '../io/storage/quarantine.ts';
 import type { PageArchive } from '../operations/admin/page-archive.ts';
@@ -24,7 +24,7 @@ import { systemClock } from '../seams/system-clock.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
 import { meteredFileSystem } from './disk/metered-file-system.ts';
-import { removeStorageMarker, warnOfStorageMarker } from './disk/storage-marker.ts';
+import { refuseMarked, removeStorageMarker } from './disk/storage-marker.ts';
 
 /* The functions of archive/, bound to the file system, gzip and clock of Node.js. */
 
@@ -43,7 +43,14 @@ export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> 
 
 const OPTIONS: readonly string[] = ['dataLogDir', 'signal', 'onProgress', 'fileMode'];
 
-const FILES_ONLY = 'Only the files are read: back up a custom storage with the option backups or the admin port';
+/** Refuses a marked data directory, its `version-2`, or a file in that. archive/ reports a value that is no path. */
+function refuseStale(source: string): void {
+  if (typeof source !== 'string' || source === '') return;
+  const path = resolve(source);
+  const versionDir = [path, dirname(path)].find((directory) => basename(directory) === 'version-2');
+  const advice = 'back up that storage with the option backups or the admin port';
+  refuseMarked(versionDir === undefined ? path : dirname(versionDir), advice);
+}
 
 /**
  * Reads a data directory at a point in time: after the transaction `zxid`, or at `time`, which means before the first
@@ -86,11 +93,12 @@ export interface BackupOptions extends Omit<PortableBackupOptions, HostParts>, A
  * it back. The data directory is only read, so a running server can be using it, including Apache ZooKeeper. The call
  * needs as much memory as the server's tree.
  *
- * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError if data is corrupt or missing.
+ * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError if data is corrupt or missing,
+ * or if the directory's node has kept it in a custom storage.
  */
 export async function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
   checkNames(options, ['moment', ...OPTIONS]);
-  warnOfStorageMarker(dataDir, FILES_ONLY, defaultLogger);
+  refuseStale(dataDir);
   return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts(options, [target]) });
 }
 
@@ -101,11 +109,12 @@ export async function backup(dataDir: string, target: string, options: BackupOpt
  * result describes the backup, with the new snapshot as its `file`.
  *
  * Rejects with BAD_ARGUMENTS if `dataDir` is not empty, if `source` is not a backup, or if it holds several, which the
- * message lists. Rejects with DIRECTORY_LOCKED, naming the process, if the directory is in use.
+ * message lists. Rejects with DIRECTORY_LOCKED, naming the process, if the directory is in use, and with a DataError if
+ * `source` is corrupt, or is the directory of a node that has kept its data in a custom storage.
  */
 export async function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
   checkNames(options, OPTIONS);
-  warnOfStorageMarker(source, FILES_ONLY, defaultLogger);
+  refuseStale(source);
   const restored = await portableRestore(withSlashes(source), dataDir, {
     ...options,
     ...hostParts(options, [dataDir, options.dataLogDir]),

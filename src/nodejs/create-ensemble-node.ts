@@ -30,7 +30,8 @@ import { quorumSockets } from './net/quorum-sockets.ts';
 import { NODE_JS } from './platform.ts';
 import { startThread } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';
-import { withDirectoryCheck } from './unused-directories.ts';
+import { runInThread, type ThreadCaller } from './thread/temporary-thread.ts';
+import { areBlank, checkBeforeFounding, checkedOpen } from './unused-directories.ts';
 import { membershipStore } from './zoo-cfg/stored-members.ts';
 
 /**
@@ -107,7 +108,8 @@ function buildNode(
   const ports = servicesOf(plan);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
   const parts = { sessionRecord, startReport, fleet };
-  if (thread === null) return assembleNode(withDirectoryCheck(plan), { ...parts, services: [...ports, ...services] });
+  if (thread === null)
+    return assembleNode(resolved, { ...parts, services: [...ports, ...services], openStorage: checkedOpen(plan) });
   return assembleApplication(resolved, {
     ...parts,
     services,
@@ -177,12 +179,20 @@ async function startInFleet(given: FleetOptions): Promise<EnsembleNode> {
     clock,
     random,
     releaseTimeout,
+    checkDirectory: () => checkFounder(provisional, host),
     create: (found, service) => (assembled = buildNode(final(found), { services: [service], fleet: own })),
   };
   const job = backups && fleetBackups(withAbsoluteStore(backups), fleet.name, nodeFileSystem({ fileMode }), host);
   const node = await startInDirectory(checked, () => startInstance(fleet, { ...host, backups: job?.source }));
   job?.start(assembled!);
   return node;
+}
+
+/** Only a thread can tell whether `thread.module` exports a storage. */
+async function checkFounder({ options, thread }: NodePlan, caller: ThreadCaller): Promise<void> {
+  if (areBlank(options)) return;
+  if (thread?.module) await runInThread('directory check', { ...thread, checksDirectories: true }, caller);
+  else checkBeforeFounding(options);
 }
 
 const withAbsoluteStore = (backups: ResolvedBackups): ResolvedBackups =>

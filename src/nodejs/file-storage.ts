@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { checkedCopy, refuseIneffective } from '../base/validation/rules.ts';
 import {
@@ -9,7 +10,7 @@ import { FILE_STORAGE_RULES } from '../server/options/tables.ts';
 import { withAbsolutePaths } from './disk/absolute-path.ts';
 import { nodeFileSystem, threadedFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
-import { recordingLocks } from './unused-directories.ts';
+import { namedDirectories, recordingLocks } from './unused-directories.ts';
 
 /** Options of {@link fileStorage}. */
 export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gunzip'> {
@@ -33,6 +34,14 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
  * server at a time can have the directory open.
  */
 export function fileStorage(options: FileStorageOptions): Storage {
+  const storage = defaultStorage(options);
+  for (const directory of [options.dataDir, options.dataLogDir])
+    if (typeof directory === 'string') namedDirectories().add(resolve(directory));
+  return storage;
+}
+
+/** The {@link fileStorage} of a node without the option `storage`, which no storage of the application can wrap. */
+export function defaultStorage(options: FileStorageOptions): Storage {
   const { fs, fileMode, ...rest } = checkedCopy(options, FILE_STORAGE_RULES, ['dataDir']);
   if (fs !== undefined) {
     refuseIneffective(options, ['fileMode'], 'with the option fs, which creates the files');

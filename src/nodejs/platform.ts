@@ -7,7 +7,7 @@ import type { AnyOptions } from '../server/options/ways-to-start.ts';
 import { hashOf } from './digest.ts';
 import { withAbsolutePaths } from './disk/absolute-path.ts';
 import { hostEnvironment } from './environment.ts';
-import { fileStorage } from './file-storage.ts';
+import { defaultStorage } from './file-storage.ts';
 import { hostMemory } from './host-memory.ts';
 import { nodeSockets } from './net/sockets.ts';
 import { hostProcessMeter } from './process-meter.ts';
@@ -36,7 +36,7 @@ function seamsOf(options: AnyOptions): Seams {
   return {
     digestAlg: hashOf(options.digestAlg),
     transport: options.transport ?? (standalone === true ? soloTransport() : uncheckedTransport(tcp)),
-    storage: options.storage ?? fileStorage({ dataDir: dataDir as string, dataLogDir, fileMode }),
+    storage: options.storage ?? defaultStorage({ dataDir: dataDir as string, dataLogDir, fileMode }),
     clock: options.clock ?? systemClock(),
     random: options.random ?? systemRandom(),
     sockets: options.sockets ?? nodeSockets(clientPort, { reusesChunks: true }),

@@ -144,7 +144,7 @@ brand(TlsError, 'TlsError');
  *
  * - `CORRUPT`: a file is corrupt, missing or inconsistent with the others.
  * - `DIVERGED`: the server's history differs from the ensemble's.
- * - `FOREIGN`: the data belongs to another ensemble or server.
+ * - `FOREIGN`: the data belongs to another ensemble or server, or the node keeps its data in another storage.
  */
 export class DataError extends ZabError {
   declare readonly code: 'CORRUPT' | 'DIVERGED' | 'FOREIGN';

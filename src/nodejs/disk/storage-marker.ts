@@ -1,6 +1,6 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Logger } from '../../seams/logger.ts';
+import { DataError } from '../../base/model/errors.ts';
 import { PRIVATE_FILE } from './file-modes.ts';
 
 /*
@@ -8,10 +8,14 @@ import { PRIVATE_FILE } from './file-modes.ts';
  * because none can tell whether its leader has the data of that storage, or stale files too.
  */
 
+export const HOW_TO_MOVE = 'docs/guides/seams.md#move-a-fleet-to-another-storage';
+
 /** With the ending `.cfg`, the `restore` of earlier releases also counts the directory as empty. */
 const markerIn = (dataDir: string): string => join(dataDir, 'zab-ensemble.storage.cfg');
 
 const TEXT = '# A node kept its data in a custom storage. The files in version-2 can be stale or empty.\n';
+
+export const hasStorageMarker = (dataDir: string): boolean => existsSync(markerIn(dataDir));
 
 export function writeStorageMarker(dataDir: string, mode: number = PRIVATE_FILE): void {
   try {
@@ -25,15 +29,16 @@ export function removeStorageMarker(dataDir: string): void {
   try {
     rmSync(markerIn(dataDir));
   } catch {
-    // A marker that stays only causes a warning.
+    // If the marker stays, a start on the directory names it.
   }
 }
 
-/** Warns if the directory has the marker. A value that is no path is left to the caller's validation. */
-export function warnOfStorageMarker(dataDir: unknown, advice: string, logger: Logger): void {
-  if (typeof dataDir !== 'string' || !existsSync(markerIn(dataDir))) return;
-  logger(
-    'warn',
-    `the files in ${dataDir} can be stale or empty, because its node has kept the data in a custom storage. ${advice}. If the data has moved back to the files, delete ${markerIn(dataDir)}`,
+/** Throws FOREIGN if the directory has the marker. `advice` says how to use the storage instead. */
+export function refuseMarked(dataDir: string, advice: string = 'set the option storage as before'): void {
+  if (!hasStorageMarker(dataDir)) return;
+  const problem = `the files in ${dataDir} can be stale or empty, because its node has kept the data in a custom storage`;
+  throw new DataError(
+    'FOREIGN',
+    `${problem}. Nothing was changed: ${advice}. To use the files, delete ${markerIn(dataDir)} (${HOW_TO_MOVE})`,
   );
 }

@@ -15,6 +15,8 @@ export interface ThreadStart extends ResolvedThread {
   readonly fleet?: OwnFleet;
   /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
   readonly search?: SearchTarget;
+  /** If set, the thread runs no replica: it checks the directories of an instance that has no ensemble yet. */
+  readonly checksDirectories?: true;
 }
 
 /**

@@ -85,6 +85,7 @@ export class Claimant {
     await release.repeat(() => file.lock(), signal);
     this.waitReason = OPENING_STORAGE;
     const stored = await file.read(name);
+    if (stored?.ensemble === undefined) await this.#host.checkDirectory?.();
     // Treating data as empty would discard it, or let this instance found an ensemble although it has a history.
     const seed = stored?.ensemble === undefined ? await release.repeat(() => file.seed(), signal) : undefined;
     const content = stored?.ensemble === undefined ? 'nothing' : await file.content(stored);

@@ -40,6 +40,8 @@ export interface InstanceHost {
   readonly releaseTimeout: number;
   /** The id for an empty directory, which no other can ever have had. @default a random one */
   newId?(): number;
+  /** Rejects if an instance that has no ensemble yet must not take part in a founding with its directory. */
+  checkDirectory?(): Promise<void>;
   /** Creates a node of the form `fleet`, with `service` among its services. */
   create(options: InstanceOptions, service: Service): { readonly node: LocalNode; readonly guided?: Guided };
 }

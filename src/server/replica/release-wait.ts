@@ -86,7 +86,11 @@ export class ReleaseWait {
   }
 
   /** Opens the storage, retrying while it is locked. `done` is not called if the wait ends between two attempts. */
-  openStorage(storage: Storage, options: StorageOptions, done: (error: Error | null, config?: string) => void): void {
+  openStorage(
+    storage: Pick<Storage, 'open'>,
+    options: StorageOptions,
+    done: (error: Error | null, config?: string) => void,
+  ): void {
     let isOpen = this.#options.releaseTimeout === 0;
     // Every attempt would repeat the storage's own lines about the holder of the lock.
     const logger: Logger = (level, message, fields) => {

@@ -11,7 +11,7 @@ import { UnbatchedWrites } from '../../base/util/unbatched-writes.ts';
 import type { Contact } from '../../client/session/contact.ts';
 import { deferOnce } from '../../io/async/defer-once.ts';
 import type { LogLevel } from '../../seams/logger.ts';
-import type { Done } from '../../seams/storage.ts';
+import type { Done, Storage } from '../../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../../seams/transport.ts';
 import { footprintOf } from '../../tree/footprint.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
@@ -92,12 +92,15 @@ export interface ReplicaWiring {
   readonly slicing: Slicing;
   peer(state: PeerState): Peer;
   readonly extensions: readonly ((host: ExtensionHost) => LinkExtension)[];
+  /** Replaces the storage's own `open`, for a host that adds checks to it. */
+  readonly openStorage?: Storage['open'];
 }
 
 /** The protocol driver. */
 export class Replica implements ReplicaControl, TransportHandler, StreamHost {
   readonly #options: ResolvedOptions;
   readonly #hooks: ReplicaHooks;
+  readonly #opener: Pick<Storage, 'open'>;
   readonly #out = new Outbox();
   readonly #history: History;
   readonly #state: ReplicaState;
@@ -147,9 +150,10 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
   readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
 
   constructor(options: ResolvedOptions, wiring: ReplicaWiring) {
-    const { hooks, slicing } = wiring;
+    const { hooks, slicing, openStorage } = wiring;
     this.#options = options;
     this.#hooks = hooks;
+    this.#opener = openStorage === undefined ? options.storage : { open: openStorage };
     this.#budget = new ReplicaBudget(options);
     this.#history = new History(options.commitLogCount, options.account.share('recentHistory'));
     this.#limits = new ReplicationLimits(options);
@@ -367,12 +371,12 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
    * before any role starts.
    */
   start(done: (error: Error | null) => void): void {
-    const { storage, clock, logger, id, electionPortBindRetry, snapRetainCount } = this.#options;
+    const { clock, logger, id, electionPortBindRetry, snapRetainCount } = this.#options;
     const mayPurge = Number.isFinite(snapRetainCount);
     const failed = (error: Error) => this.stop(() => done(error));
     const flushed = (ms: number): void => this.#replicaMetrics.flushed(ms);
     this.#releaseWait.begin();
-    this.#releaseWait.openStorage(storage, { serverId: id, clock, logger, flushed, mayPurge }, (error, config) => {
+    this.#releaseWait.openStorage(this.#opener, { serverId: id, clock, logger, flushed, mayPurge }, (error, config) => {
       if (error !== null) return failed(error);
       if (this.#life.hasEnded) return;
       if (config !== undefined && this.#ensemble.restore(config)) {

@@ -148,7 +148,7 @@ describe.runIf(HAS_TOOLS)('the shop in production', () => {
     const [start] = commandsOf(PRODUCTION).split('\n\n');
     const [backup, restore] = blocksOf('docs/operations/backups.md', 'sh');
     project.edit('main.mjs', 'admin: {', 'admin: { restore: true,');
-    // The command restores the newest backup of its directory, and an automatic one could follow the sale.
+    // The command takes a directory only if it has one backup.
     mkdirSync(join(project.directory, 'automatic'));
     project.edit('main.mjs', 'to: BACKUP_DIR', "to: 'automatic'");
     const sell = 'curl -X POST 127.0.0.1:8081/sell/tea # → 9';

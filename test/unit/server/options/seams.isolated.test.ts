@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { checkData } from '../../../../src/cli/inspect.ts';
 import {
   backup,
   createEnsembleNode,
@@ -203,19 +204,26 @@ test('a file system keeps its error codes, and is refused if it lacks a method',
 describe('a directory beside storage', () => {
   const MARKER = 'zab-ensemble.storage.cfg';
 
-  test('is marked, so that each later use of its files warns, until a restore into it', async () => {
-    const [dataDir, target] = [temporaryDirectory('seams'), temporaryDirectory('target')];
-    for (const directory of [dataDir, target, join(target, 'missing')]) await write({ dataDir: directory });
-    expect([warnings, existsSync(join(target, MARKER))]).toEqual([[], true]);
+  test('is marked, so that each later use of its files is refused, until a restore into it', async () => {
+    const [dataDir, target, backups] = ['seams', 'target', 'backups'].map((name) => temporaryDirectory(name));
     await write({ dataDir, storage: undefined });
-    await write({ dataDir, storage: fileStorage({ dataDir }) });
-    await backup(dataDir, temporaryDirectory('backups'));
-    await restore(dataDir, target);
-    expect(warnings).toEqual(Array(4).fill(expect.stringContaining(`${dataDir} can be stale or empty`)));
-    expect(existsSync(join(target, MARKER))).toBe(false);
+    const { file } = await backup(dataDir, backups);
+    for (const directory of [target, join(target, 'missing')]) await write({ dataDir: directory });
+    copyFileSync(join(target, MARKER), join(dataDir, MARKER));
+    const uses = [
+      () => write({ dataDir, storage: undefined }),
+      () => write({ dataDir, storage: fileStorage({ dataDir }) }),
+      () => checkData({ ...member, dataDir }, warn),
+      () => backup(dataDir, backups),
+      ...['', 'version-2', 'version-2/snapshot.0'].map((part) => () => restore(join(dataDir, part), target)),
+    ];
+    for (const use of uses)
+      await expect(use()).rejects.toMatchObject(failure('FOREIGN', `delete ${join(dataDir, MARKER)}`));
+    await restore(file, target);
+    expect([warnings, existsSync(join(target, MARKER))]).toEqual([[], false]);
   });
 
-  test('causes a warning only if it holds a history that the storage does not use', async () => {
+  test('is refused only if it holds a history that the storage does not use', async () => {
     const dataDir = temporaryDirectory('seams');
     mkdirSync(join(dataDir, 'version-2'));
     writeFileSync(join(dataDir, 'log.db'), '');
@@ -224,12 +232,11 @@ describe('a directory beside storage', () => {
     const files = (): Storage => fileStorage({ dataDir: `${dataDir}/.`, fsync: false, preAllocSize: 0 });
     await write({ dataDir, storage: files() });
     await write({ dataDir, storage: changed('open', (real) => real, files()) });
+    for (const name of ['dataDir', 'dataLogDir'])
+      await expect(write({ [name]: dataDir })).rejects.toMatchObject(
+        failure('FOREIGN', `${name}: ${dataDir} holds a transaction log`),
+      );
     expect(warnings).toEqual([]);
-    await write({ dataDir });
-    await write({ dataLogDir: dataDir });
-    expect(warnings).toEqual(
-      ['dataDir', 'dataLogDir'].map((name) => expect.stringContaining(`${name}: ${dataDir} holds a transaction log`)),
-    );
   });
 
   test('does not make dataLogDir or fileMode effective', async () => {
