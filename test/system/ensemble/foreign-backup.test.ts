@@ -1,4 +1,4 @@
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
@@ -79,6 +79,21 @@ test.each([
   await getsDataOf(node, 'blog');
   expect(await post(node, await download(node))).toMatchObject({ status: 200 });
   expect(await post(node, file, '?force=true')).toMatchObject({ status: 200 });
+});
+
+test('an automatic backup shows its fleet under any name', async () => {
+  const to = temporaryDirectory('store');
+  await using _blog = await start('blog', { backups: { to, every: 1000 } });
+  await using shop = await start('shop');
+  const newest = (): string | undefined =>
+    readdirSync(to)
+      .filter((name) => name.startsWith('backup.'))
+      .sort()
+      .at(-1);
+  await eventually('a backup', newest);
+  const file = join(temporaryDirectory('renamed'), 'nightly');
+  copyFileSync(join(to, newest()!), file);
+  expect(await post(shop, file)).toEqual({ status: 422, error: refusal('blog', 'the fleet shop') });
 });
 
 test('the name of a file counts only if the file has no label', async () => {

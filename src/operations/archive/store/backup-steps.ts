@@ -14,7 +14,7 @@ import { backupName, backupsAmong, parseBackupName } from './backup-names.ts';
 import { StoreCatalogue } from './catalogue.ts';
 import { BadBackup, download } from './download.ts';
 import { chooseBackup } from './histories.ts';
-import { LabelSink } from './label.ts';
+import { LabelSink, labelled } from './label.ts';
 import { prefixedAmong, prefixMistake } from './prefixes.ts';
 import { Pruning } from './pruning.ts';
 import type { StoreClient } from './store-client.ts';
@@ -109,7 +109,7 @@ export class BackupSteps {
     const name = backupName(this.plan.fleet, node.ensembleId as string, zxid, time);
     const upload = { hasBegun: false };
     try {
-      await store.write(name, piecesOf(source, upload, clock)).finally(() => source.close());
+      await store.write(name, piecesOf(labelled(source, name), upload, clock)).finally(() => source.close());
     } catch (error) {
       // A write can take effect although its call fails.
       if (!upload.hasBegun || !(await this.#listingWith(name).catch((): string[] => [])).includes(name)) throw error;
