@@ -4,7 +4,7 @@ import type { SessionState } from '../../api/session.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { TlsError, type TlsFault, ZabError } from '../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../../base/model/records.ts';
-import { frozenLong, frozenZxid } from '../../base/model/zxid.ts';
+import { frozenLong, frozenZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import {
   decodeWatcherEvent,
   type ReplyHeader,
@@ -65,6 +65,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   #opened: ((error: ZabError | null) => void) | null;
   #connection: ServerConnection | null = null;
   #freeOfEmbargo: ServerConnection | null = null;
+  #lastRestore: Long | undefined;
   #lastXid: number;
   /** Set at the start of `#finish`, before the state changes. */
   #hasEnded = false;
@@ -294,6 +295,13 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
       if (stat === null) this.#freeOfEmbargo = connection;
       return stat !== null;
     });
+  }
+
+  protected async lastRestore(): Promise<Long> {
+    const request = (): ClientRequest => ({ op: Op.exists, path: CONFIG_PATH, watch: false });
+    this.#lastRestore ??=
+      (await this.#read<Stat | null>(USAGES.exists, CONFIG_PATH, undefined, request, readStat))?.pzxid ?? ZXID_NONE;
+    return this.#lastRestore;
   }
 
   #serverPath(path: string): string {

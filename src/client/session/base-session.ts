@@ -154,6 +154,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       processName: options.clock.now === monotonicNow ? hostProcess() : undefined,
       staleness: () => this.staleness(),
       isEmbargoed: () => this.isEmbargoed(),
+      lastRestore: () => this.lastRestore(),
       withReserve: (call) => this.#withReserve(call),
       atOnce: (call) => this.#atOnce(call),
       assuredTimeout: () => this.assuredTimeout,
@@ -465,6 +466,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected abstract suspendedError(path: string): ZabError;
 
   protected abstract isEmbargoed(): boolean | Promise<boolean>;
+
+  protected abstract lastRestore(): Long | Promise<Long>;
 
   /** Why the session is suspended, for the errors of recipes. */
   protected abstract suspensionReason(): string;

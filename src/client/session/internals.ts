@@ -33,6 +33,8 @@ export interface SessionInternals {
   staleness(): number;
   /** Whether new holds must wait for the holders from before a restore or a forced membership. */
   isEmbargoed(): boolean | Promise<boolean>;
+  /** The zxid of the ensemble's last restore, or 0. A restore ends every session, so it is constant for this one. */
+  lastRestore(): Long | Promise<Long>;
   /** Whether a znode exists now, in the replica of this process. A network session has none. */
   readonly hasZnode?: (path: string) => boolean;
   /** Like {@link hasZnode}, with the znode. Undefined if it is missing, or the session may not read it. */

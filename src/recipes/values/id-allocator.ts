@@ -2,16 +2,19 @@ import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { orUndefined } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import type { WaitSubject } from '../../client/kept/wait.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
+import { internalsOf } from '../../client/session/internals.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { checkSession } from '../runtime/options.ts';
-import { unlessUnknown } from '../runtime/retry.ts';
+import { retried, unlessUnknown } from '../runtime/retry.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import type { Plan } from '../runtime/writer/plan.ts';
 import type { Planner } from '../runtime/writer/round.ts';
@@ -21,6 +24,9 @@ import { type Codec, decimal } from './codecs.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 
 const USAGE: Usage = { call: 'IdAllocator', takes: ['block', 'codec', 'clock'] };
+
+/** After a restore, ids continue at the wall-clock time in this unit, which no allocator outruns. */
+const IDS_PER_MS = 1000;
 
 /** Options of {@link IdAllocator}. */
 export interface IdAllocatorOptions {
@@ -41,6 +47,9 @@ interface Block {
 /**
  * Allocates unique ids, starting at 1, that never repeat even after crashes. It reserves a block of ids per request,
  * and prefetches the next block before the current one runs out.
+ *
+ * A backup does not show which ids were issued after it. In a restored ensemble the ids therefore jump to the current
+ * time in microseconds, unless the znode has been set since the restore.
  */
 export class IdAllocator {
   readonly #writer: Writer<WriteCall>;
@@ -53,6 +62,7 @@ export class IdAllocator {
   /** The highest id known to be reserved, and the czxid of the znode that reported it. */
   #highest = Number.NEGATIVE_INFINITY;
   #czxid: Long | undefined;
+  #lastRestore: Long = ZXID_NONE;
   /** A loss of the znode that has not been reported to a caller yet. */
   #loss: ZabError | undefined;
 
@@ -122,11 +132,24 @@ export class IdAllocator {
 
   /** Creates the znode unless it was lost. */
   async #read(session: Session): Promise<Reading<number>> {
+    const { lastRestore = () => ZXID_NONE } = internalsOf(session);
+    const restore = await retried(session, undefined, async () => lastRestore());
+    // The backup might be older than the znode.
+    if (!restore.equals(this.#lastRestore)) [this.#lastRestore, this.#czxid] = [restore, undefined];
     for (;;) {
-      const found = await this.#znode.inspect(session);
+      const found = this.#pastRestore(await this.#znode.inspect(session));
       if (found.version !== MISSING || this.#lossIn(found) !== undefined) return found;
       await this.#znode.create(session);
     }
+  }
+
+  /** Raises a value that the last restore might have rolled back. An allocator creates a missing znode with 0. */
+  #pastRestore(found: Reading<number>): Reading<number> {
+    const isSetSince = found.value !== 0 && compareZxid(found.zxid, this.#lastRestore) > 0;
+    if (this.#lastRestore.isZero() || isSetSince) return found;
+    const value = Math.floor(this.#znode.clock.wall()) * IDS_PER_MS;
+    if (value > found.value && orUndefined(() => this.#znode.encode(value)) !== undefined) return { ...found, value };
+    throw this.#mayRepeat(`the ensemble was restored, and its value ${found.value} cannot jump to ${value}`);
   }
 
   #plan(calls: readonly WriteCall[], found: Reading<number>): Plan<WriteCall> {
@@ -158,9 +181,13 @@ export class IdAllocator {
   #lossIn({ value, czxid }: Reading<number>): ZabError | undefined {
     const isBehind = value < this.#highest;
     if (!isBehind && (this.#czxid?.equals(czxid) ?? true)) return undefined;
+    const facts = `Its value is ${value}, and ids up to at least ${this.#highest} were reserved. `;
+    return this.#mayRepeat(`the znode was ${isBehind ? 'deleted or reset' : 'deleted and recreated'}`, facts);
+  }
+
+  #mayRepeat(cause: string, facts = ''): ZabError {
     const { path } = this.#znode;
-    const what = `the znode was ${isBehind ? 'deleted or reset' : 'deleted and recreated'}, so ids may repeat`;
-    const advice = `Its value is ${value}, and ids up to at least ${this.#highest} were reserved. Set it above every id in use`;
-    return new ZabError('DATA_INCONSISTENCY', `DATA_INCONSISTENCY ${path}: ${what}. ${advice}`, 'not-done', path);
+    const message = `DATA_INCONSISTENCY ${path}: ${cause}, so ids may repeat. ${facts}Set it above every id in use`;
+    return new ZabError('DATA_INCONSISTENCY', message, 'not-done', path);
   }
 }

@@ -38,6 +38,7 @@ import { copyOfAcl } from '../../../tree/acl.ts';
 import { modeOf, type ZnodeMode } from '../../../tree/create-mode.ts';
 import { CONFIG_PATH, EMBARGO_PATH, inner } from '../../../tree/paths.ts';
 import type { TxnResult } from '../../../tree/tree.ts';
+import { restorePoint } from '../../../tree/tree-diff.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import type { HolderHost, ReplicaControl } from '../../replica/hooks.ts';
 import { CallQueue } from './call-queue.ts';
@@ -309,6 +310,10 @@ export class LocalSession extends BaseSession {
 
   protected isEmbargoed(): boolean {
     return this.#host.control.tree.has(EMBARGO_PATH);
+  }
+
+  protected lastRestore(): Long {
+    return restorePoint(this.#host.control.tree.table);
   }
 
   protected suspensionReason(): string {
