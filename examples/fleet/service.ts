@@ -21,7 +21,7 @@ const {
 const prometheus = METRICS_PORT === undefined ? undefined : { host: HOST ?? '::', port: Number(METRICS_PORT) };
 // Instances with a pinned identity never found an ensemble, not even from a backup. An empty variable pins nothing.
 const ensembleId = ENSEMBLE_ID || undefined;
-const backups = BACKUP_DIR ? { to: BACKUP_DIR, restore: ensembleId === undefined } : undefined;
+const backups = BACKUP_DIR ? { to: BACKUP_DIR } : undefined;
 // An unset DISCOVER is an error, because each instance would otherwise have data and locks of its own.
 const fleet = SINGLE === '1' ? {} : { name: 'flags', discover, secret, zone, ensembleId, backups };
 // As process 1 of a container, Node.js ignores a signal without a handler, and the start can wait for long.

@@ -24,7 +24,7 @@ type Host = Pick<InstanceHost, 'dataDir' | 'fs' | 'clock' | 'logger'> & {
 
 /** `fleet` is the name of the fleet, and `fs` has the directory that `to` names. */
 export function fleetBackups(
-  { to, restore, readOnly, every, keep }: ResolvedBackups,
+  { to, ...settings }: ResolvedBackups,
   fleet: string,
   fs: FileSystem,
   host: Host,
@@ -33,11 +33,12 @@ export function fleetBackups(
   const store = typeof to === 'string' ? directoryStore(to, fs, clock) : to;
   const alarm = (text: string): void => logger('warn', text);
   const clientUntil = (signal: AbortSignal): StoreClient => new StoreClient(store, clock, logger, signal);
-  const rota = readOnly ? undefined : new BackupRota(clock.wall());
-  const plan = { fleet, dataDir, restore, readOnly, every, keep };
+  const rota = settings.readOnly ? undefined : new BackupRota(clock.wall());
+  const plan = { ...settings, fleet, dataDir };
   return {
     source: {
-      restores: restore,
+      restores: settings.restore,
+      isReadOnly: settings.readOnly,
       rota,
       open: (signal) => new StoreRestore(clientUntil(signal), plan, { fs: host.fs, clock, dataLogDir, signal }, alarm),
     },

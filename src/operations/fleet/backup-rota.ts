@@ -18,9 +18,11 @@ export interface RotaHost {
  */
 export class BackupRota implements BackupDuty {
   ledger: BackupLedger = {};
+  updated: BackupDuty['updated'];
   fleetStopping: BackupDuty['fleetStopping'];
   #version = 0;
   #lastFailure = 0;
+  #listed = '';
   #host: RotaHost | undefined;
 
   /** @param startedAt the wall-clock time, in ms */
@@ -33,7 +35,34 @@ export class BackupRota implements BackupDuty {
 
   get state(): BackupState {
     const isAvailable = this.#host?.isAvailable() ?? false;
-    return { ledger: this.ledger, version: this.#version, lastFailure: this.#lastFailure, isAvailable };
+    return {
+      ledger: this.ledger,
+      version: this.#version,
+      lastFailure: this.#lastFailure,
+      isAvailable,
+      listed: this.#listed,
+    };
+  }
+
+  get listed(): string {
+    return this.#listed;
+  }
+
+  set listed(name: string) {
+    if (name === this.#listed) return;
+    this.#listed = name;
+    this.#host?.peers.announce();
+  }
+
+  get isVoter(): boolean {
+    return this.#host !== undefined && voterIds(this.#host.node.members.servers).includes(this.#host.node.id);
+  }
+
+  isListedElsewhere(name: string): boolean {
+    const { node, peers } = this.#host!;
+    const others = voterIds(node.members.servers).filter((id) => id !== node.id);
+    const statuses = others.map((id) => peers.get(id)?.status).filter((status) => status?.ensemble !== undefined);
+    return others.length === 0 || statuses.some((status) => (status?.backups?.listed ?? name) === name);
   }
 
   /** See {@link Guidance.backedUpAt}. If a failure did not make it 0, each restart would postpone the alert. */
@@ -65,6 +94,7 @@ export class BackupRota implements BackupDuty {
       const isLater = (version - this.#version || (ledger.good?.time ?? 0) - (this.ledger.good?.time ?? 0)) > 0;
       if (isLater) [this.#version, this.ledger] = [version, ledger];
     }
+    this.updated?.();
   }
 
   record(change: BackupLedger): void {

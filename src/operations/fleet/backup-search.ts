@@ -14,12 +14,14 @@ const WATCH_WAIT = 30_000;
 
 /** What one look at the store has found. */
 interface Findings {
-  /** Names the backup to restore, if there is one. */
-  readonly newest?: string;
-  /** Why that one might be the wrong history. */
+  /** See {@link InstanceState.backup}. */
+  readonly newest: string | null;
+  /** Why the fleet must neither restore nor start empty. */
   readonly doubt?: string;
   /** Why an ensemble of this name might be running. */
   readonly life?: string;
+  /** The ids of the instances whose marks it has listed. */
+  readonly marks: readonly number[];
 }
 
 interface OpenStore {
@@ -28,8 +30,8 @@ interface OpenStore {
   look(): Promise<Findings>;
   /** Puts the newest good backup into the empty data directory, unless `check` throws after the download. */
   restore(check: () => void): Promise<void>;
-  /** Warns of the backups that the new ensemble has not used. */
-  foundedEmpty(): void;
+  /** Writes the mark of the instance `id`. */
+  mark(id: number): Promise<void>;
   /** Warns if a backup is later than the restored data of this instance, whose restore has `zxid`. */
   foundedFrom(zxid: Long): void;
 }
@@ -38,7 +40,17 @@ interface OpenStore {
 export interface BackupSource {
   /** Whether a new ensemble is to be founded from the newest backup. */
   readonly restores: boolean;
+  /** Whether the instance never writes to the store. */
+  readonly isReadOnly: boolean;
   open(signal: AbortSignal): OpenStore;
+}
+
+/** The instance that would propose a new ensemble. */
+export interface Proposer {
+  readonly id: number;
+  readonly isOwn: boolean;
+  /** Whether it has reported its mark. */
+  readonly hasMarked: boolean;
 }
 
 /** Follows the store of backups while an instance has no ensemble. It must not delay one that can join. */
@@ -48,24 +60,46 @@ export class BackupSearch {
   /** Why no ensemble may be founded, whether from a backup, from other data or empty. */
   obstacle: string | undefined = 'the store of backups has not been read yet. Check that it responds';
   readonly #store: OpenStore;
-  readonly #restores: boolean;
+  readonly #source: BackupSource;
   readonly #pause: Wakeup;
   readonly #stopped = new AbortController();
   #lookFailure: string | undefined;
   #restoreFailure: string | undefined;
+  #markFailure: string | undefined;
   #mayRestore = false;
+  #marks: readonly number[] = [];
+  #proposer: Proposer | undefined;
 
   constructor(source: BackupSource, clock: Clock, changed: () => void) {
     this.#store = source.open(this.#stopped.signal);
-    this.#restores = source.restores;
+    this.#source = source;
     this.#pause = new Wakeup(clock);
     void this.#run(clock, changed);
   }
 
   /** Why no backup can be restored, or why the store delays a founding that needs none. */
   get failure(): string | undefined {
-    if (!this.#restores && this.obstacle === undefined) return undefined;
-    return this.#lookFailure ?? this.#restoreFailure;
+    if (!this.#source.restores && this.obstacle === undefined) return undefined;
+    return this.#lookFailure ?? this.#restoreFailure ?? this.#markFailure;
+  }
+
+  /** See {@link InstanceState.mark}. */
+  get mark(): number | null | undefined {
+    const { restores, isReadOnly } = this.#source;
+    // Founders that restore must all see the same backup, which shows as much as a mark.
+    if (isReadOnly || this.newest) return undefined;
+    // A store that fails stops only a founding that might need a backup.
+    if (this.newest === null ? this.obstacle === undefined : !restores && this.#markFailure) return undefined;
+    return this.#marks.find((id) => id === this.#proposer?.id) ?? null;
+  }
+
+  /** Tells the search whose mark to write or to look for. */
+  expect(proposer: Proposer | undefined): void {
+    const due = (one: Proposer | undefined): number | undefined => (one?.isOwn || one?.hasMarked ? one.id : undefined);
+    const isNew = due(proposer) !== undefined && due(proposer) !== due(this.#proposer);
+    this.#proposer = proposer;
+    if (!proposer?.isOwn) this.#markFailure = undefined;
+    if (isNew && this.mark === null) this.#pause.notify();
   }
 
   /** Resolves to false if it has failed, or has done so since the last look. */
@@ -88,10 +122,6 @@ export class BackupSearch {
     }
   }
 
-  foundedEmpty(): void {
-    this.#store.foundedEmpty();
-  }
-
   foundedFrom(zxid: Long): void {
     this.#store.foundedFrom(zxid);
   }
@@ -106,19 +136,32 @@ export class BackupSearch {
     let deadline = startedAt + STORE_WAIT;
     for (; !this.#stopped.signal.aborted; await this.#pause.wait(PERIOD)) {
       try {
-        const { newest: name = '', doubt, life } = await this.#store.look();
-        const newest = name.slice(-MAX_WORD_LENGTH);
+        const { newest: name, doubt, life, marks } = await this.#store.look();
+        const newest = name?.slice(-MAX_WORD_LENGTH) ?? null;
+        this.#marks = marks;
         if (newest !== this.newest || life !== undefined) this.#restoreFailure = undefined;
         [this.newest, this.obstacle, this.#mayRestore] = [newest, life, doubt === undefined];
         this.#lookFailure = life === undefined ? doubt : undefined;
         // Only the store can show that a running ensemble has ended.
         deadline = this.#store.hasSeenWriter ? Number.POSITIVE_INFINITY : startedAt + WATCH_WAIT;
+        await this.#writeMark();
       } catch (error) {
         this.#lookFailure = `cannot list the backups, which does not mean that there are none: ${asError(error).message}. Check the option backups.to and its store`;
         this.newest = null;
         if (clock.now() >= deadline) this.obstacle = undefined;
       }
       changed();
+    }
+  }
+
+  async #writeMark(): Promise<void> {
+    const proposer = this.#proposer;
+    if (!proposer?.isOwn || this.mark !== null || this.obstacle !== undefined) return;
+    try {
+      await this.#store.mark(proposer.id);
+      [this.#marks, this.#markFailure] = [[proposer.id], undefined];
+    } catch (error) {
+      this.#markFailure = `cannot write to the store of backups, so it might not be the one that has them: ${asError(error).message}. Check the option backups.to and its store`;
     }
   }
 }

@@ -38,6 +38,7 @@ export interface BootstrapView {
   /** See {@link InstanceState}. */
   readonly seed?: string;
   readonly backup?: string | null;
+  readonly mark?: number | null;
   /** See {@link BackupSearch.obstacle}. */
   readonly storeObstacle?: string;
   /** All instances that it has heard from. */
@@ -175,10 +176,6 @@ export const foundingStep = (view: BootstrapView): string =>
     ? `the instance with the lowest id is restoring the newest backup (${view.backup}) from the store. If this lasts, its log says why`
     : 'the instances are agreeing on the first members. If this lasts, check their logs, and that each reaches every other';
 
-/** Whether this change of the record completes the founding of an ensemble without data. */
-export const foundsEmpty = ({ accepted }: InstanceRecord, { ensemble }: InstanceRecord): boolean =>
-  ensemble !== undefined && ensemble.id === accepted?.plan.id && ensemble.seed === undefined;
-
 const seedsIn = ({ seed, round }: BootstrapView): string[] =>
   [...new Set([seed, ...round.peers.map(({ status }) => status.seed)])].filter((name) => name !== undefined);
 
@@ -191,7 +188,7 @@ function dataObstacle(view: BootstrapView): string | null {
   if (view.backup === null) return 'the store of backups has not been listed yet. Check that it responds';
   for (const { status, address } of view.round.peers) {
     const other = `the instance at ${formatAddress(address)}`;
-    if (status.backup === null) return `${other} cannot list the store of backups. Its log says why`;
+    if (status.backup === null) return `${other} cannot tell which backup to restore. Its log says why`;
     if (status.backup !== undefined && status.backup !== (view.backup ?? ''))
       return `${other} sees another newest backup (${status.backup || 'none'}): all instances must have the same option backups, and share its store`;
   }
@@ -199,6 +196,28 @@ function dataObstacle(view: BootstrapView): string | null {
   return lost === undefined || view.backup
     ? null
     : `no instance has the data of ensemble ${lost}. ${noDataAdvice(view)}`;
+}
+
+/** The other instance with the lowest id, if that is lower than `id`. It then proposes instead of the instance `id`. */
+export const proposerBefore = (id: number, { peers }: QueryRound): PeerInstance | undefined =>
+  peers.reduce<PeerInstance | undefined>(
+    (lowest, peer) => (peer.status.id < (lowest?.status.id ?? id) ? peer : lowest),
+    undefined,
+  );
+
+/** A store that only one instance sees looks empty after each replacement of that instance. */
+function sharingObstacle({ record, round, mark }: BootstrapView): string | null {
+  const proposer = proposerBefore(record.id, round);
+  const { id, mark: written } = proposer?.status ?? { id: record.id, mark };
+  if (round.peers.length === 0 || written === undefined) return null;
+  const nameOf = (peer?: PeerInstance): string =>
+    peer ? `the instance at ${formatAddress(peer.address)}` : 'this instance';
+  if (written !== id)
+    return `${nameOf(proposer)} has not written to the store of backups yet. If this lasts, check that store`;
+  const misses = (seen: number | null | undefined): boolean => seen !== undefined && seen !== id;
+  const other = proposer ? undefined : round.peers.find(({ status }) => misses(status.mark));
+  if (other === undefined && !misses(mark)) return null;
+  return `${nameOf(other)} does not see what ${nameOf(proposer)} has written to the store of backups. All instances must share that store: mount one volume at backups.to, or use a bucket whose list() returns each name as it was written`;
 }
 
 /** The ensembles of the other instances, first as their leaders describe them. */
@@ -259,7 +278,7 @@ export function obstacleOf(view: BootstrapView): string | null {
     );
   return quietFor < SETTLE_TIME
     ? 'discovery is still finding new addresses. If this lasts, check that discover returns the same ones each time'
-    : (view.storeObstacle ?? dataObstacle(view));
+    : (view.storeObstacle ?? dataObstacle(view) ?? sharingObstacle(view));
 }
 
 function tooFew({ round, voters }: BootstrapView): string {

@@ -1,7 +1,7 @@
 import { DataError } from '../../base/model/errors.ts';
 import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { EnsembleInfo } from './ballots.ts';
-import { backupToRestore, ensemblesIn, foundsEmpty, nextRecord } from './bootstrap.ts';
+import { backupToRestore, ensemblesIn, nextRecord } from './bootstrap.ts';
 import type { InstanceClaim } from './claim.ts';
 import type { InstanceParts, Presence } from './presence.ts';
 
@@ -51,7 +51,7 @@ export async function findEnsemble(start: Start): Promise<EnsembleInfo> {
 /** Restores a backup, stores the next record or waits. */
 async function searchStep(start: Start): Promise<void> {
   const { host, directory, presence } = start;
-  const { view, backups } = presence;
+  const { view } = presence;
   if (directory.seed !== undefined) refuseTwin(start);
   if (backupToRestore(view) !== undefined) {
     if (!(await restore(start))) await start.next();
@@ -60,7 +60,6 @@ async function searchStep(start: Start): Promise<void> {
   }
   const record = nextRecord(view, host.random);
   if (record === view.record) return start.next();
-  if (foundsEmpty(view.record, record)) backups?.foundedEmpty();
   await directory.store(record);
 }
 

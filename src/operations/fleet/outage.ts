@@ -11,8 +11,9 @@ export function noDataAdvice({ backup, ensembleId }: Pick<InstanceState, 'backup
   const byHand = 'start one instance on a directory from `npx zab-ensemble restore`';
   const empty = 'To start without data, stop all instances and empty their directories';
   if (ensembleId !== undefined)
-    return `If the data is lost, remove the option ensembleId, and set backups.restore or ${byHand}`;
-  if (backup === undefined) return `If the data is lost, set the option backups.restore, or ${byHand}. ${empty}`;
+    return `If the data is lost, remove the option ensembleId, so that the option backups can restore it, or ${byHand}`;
+  if (backup === undefined)
+    return `If the data is lost, set the option backups without restore: false, or ${byHand}. ${empty}`;
   if (backup === '') return `The store has no backup: if the data is lost, put one there, or ${byHand}. ${empty}`;
   return 'The newest backup is restored once the store allows it and every address responds';
 }

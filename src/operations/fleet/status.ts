@@ -43,6 +43,8 @@ export interface BackupState {
   /** Orders its last failure among those of the other instances; 0 if it has had none. */
   readonly lastFailure: number;
   readonly isAvailable: boolean;
+  /** The last backup of the ledger that it has listed itself, or ''. Release 0.7.0 does not report it. */
+  readonly listed?: string;
 }
 
 /** The host on which the server `id` has last run. */
@@ -81,6 +83,11 @@ export interface InstanceState extends BallotState {
    * there is none, or null if it cannot tell.
    */
   readonly backup?: string | null;
+  /**
+   * Only for an instance that has no ensemble yet and has to show that it shares the store: the id of the proposer if
+   * it has seen that one's mark there, or else null.
+   */
+  readonly mark?: number | null;
   readonly backups?: BackupState;
   readonly encryption?: EncryptionState;
 }
@@ -138,10 +145,8 @@ const isPort = integer(1, MAX_PORT);
 const isEnsemble = shape({ id: isEnsembleId, config: isConfig, seed: optional(isWord) });
 const isBallot = shape({ round: integer(1), by: isId });
 const isKnown = shape({ host: isHost, port: isPort, age: integer(0) });
-const isBackup = shape({
-  name: (name) => typeof name === 'string' && /^backup\.[\w.-]+$/.test(name),
-  time: integer(0),
-});
+const isBackupName: Check = (name) => typeof name === 'string' && /^backup\.[\w.-]+$/.test(name);
+const isBackup = shape({ name: isBackupName, time: integer(0) });
 const isLedger = shape({ written: optional(isBackup), good: optional(isBackup), hasFailed: optional(isFlag) });
 
 const STATE = {
@@ -167,7 +172,16 @@ export const isInstanceStatus = shape({
   hostName: optional(isHost),
   seed: optional(isWord),
   backup: optional((value) => value === null || isWord(value)),
-  backups: optional(shape({ ledger: isLedger, version: integer(0), lastFailure: integer(0), isAvailable: isFlag })),
+  mark: optional((value) => value === null || isId(value)),
+  backups: optional(
+    shape({
+      ledger: isLedger,
+      version: integer(0),
+      lastFailure: integer(0),
+      isAvailable: isFlag,
+      listed: optional((name) => name === '' || isBackupName(name)),
+    }),
+  ),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
   encryption: optional(shape({ secrets: listOf(isWord, MAX_SECRETS) })),
   protocol: optional(integer(0)),

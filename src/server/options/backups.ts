@@ -1,7 +1,6 @@
 import type { BackupStore } from '../../api/backups.ts';
 import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
 import { integerOption, optionError } from '../../base/validation/values.ts';
-import type { Logger } from '../../seams/logger.ts';
 import { DEFAULTS } from './settings.ts';
 
 /** The option `backups` of a fleet. */
@@ -13,16 +12,22 @@ export interface BackupSettings {
   readonly readOnly?: boolean;
 }
 
-export type ResolvedBackups = Required<BackupSettings>;
+export interface ResolvedBackups extends Required<BackupSettings> {
+  /** Whether the node has the option `storage`, into which no backup can be restored. */
+  readonly hasStorage: boolean;
+}
 
 export function resolveBackups(
-  { to, every, keep, restore = false, readOnly = false }: BackupSettings,
-  { storage, ensembleId }: Pick<EnsembleNodeOptions, 'storage' | 'ensembleId'>,
-  logger: Logger,
+  { to, every, keep, restore, readOnly = false }: BackupSettings,
+  { storage }: Pick<EnsembleNodeOptions, 'storage'> = {},
 ): ResolvedBackups {
-  if (restore && storage !== undefined)
-    throw optionError('backups.restore', 'not available with storage, because it writes to dataDir');
-  if (readOnly && !restore)
+  const hasStorage = storage !== undefined;
+  if (hasStorage && (restore || readOnly))
+    throw optionError(
+      restore ? 'backups.restore' : 'backups.readOnly',
+      'not available with storage, because a restore writes to dataDir',
+    );
+  if (readOnly && restore === false)
     throw optionError('backups.readOnly', 'requires backups.restore, or the store would be unused');
   if (typeof to === 'string' && /^\w{2,}:\/\//.test(to))
     throw optionError('backups.to', 'must be a directory or a store such as examples/s3-store.ts, not a URL');
@@ -30,8 +35,5 @@ export function resolveBackups(
     every: integerOption('backups.every', every ?? DEFAULTS.backups.every, 1000),
     keep: integerOption('backups.keep', keep ?? DEFAULTS.backups.keep, 1),
   };
-  // The pair is no mistake, because an operator removes the id to let a fleet restore.
-  if (restore && ensembleId !== undefined)
-    logger('warn', 'option backups.restore has no effect with ensembleId, which forbids founding an ensemble');
-  return { to, restore, readOnly, ...schedule };
+  return { to, restore: restore ?? true, readOnly, hasStorage, ...schedule };
 }

@@ -159,7 +159,7 @@ export function planInstance(given: FleetOptions, platform: Platform): InstanceP
   const provisional = final(SOLE_MEMBER);
   checkOtherPorts(checked, fleet);
   checkClientAccess(checked, fleet);
-  return { checked, fleet, backups: backups && resolveBackups(backups, checked, logger), provisional, final };
+  return { checked, fleet, backups: backups && resolveBackups(backups, checked), provisional, final };
 }
 
 /** For a replica thread. `given` has the exports of `thread.module`, which the application's thread could not check. */

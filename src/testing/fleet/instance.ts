@@ -99,7 +99,7 @@ export class SimInstance extends SimServer {
     this.#logger = launch.logger;
     const fleet = resolveFleet(launch.settings, () => {});
     const host = this.#hostOf(launch, random, abort.signal);
-    const settings = launch.backups && resolveBackups(launch.backups, { ensembleId: host.ensembleId }, host.logger);
+    const settings = launch.backups && resolveBackups(launch.backups);
     const backups = settings && fleetBackups(settings, fleet.name, this.disk, host);
     let assembled: AssembledNode;
     const create: InstanceHost['create'] = (...parts) => (assembled = host.create(...parts) as AssembledNode);

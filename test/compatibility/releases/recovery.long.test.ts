@@ -14,6 +14,7 @@ import { signerOf } from '../../../src/recipes/locks/signature.ts';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { waitReason } from '../../support/wait-reason.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { instanceIn } from './fleet.ts';
 import { type ExpectedRecovery, packRecovery, RECOVERY_FILE } from './recovery.ts';
@@ -90,8 +91,10 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
   it('has a backup made by hand, which shows whose it is', async () => {
     const backups = { to: at('by-hand'), restore: true, readOnly: true };
     const own = await start(at('own'), 3, { backups });
-    const other = await start(at('other'), 3, { backups, name: 'other' });
-    expect([own, other].map(({ tree }) => Boolean(tree.exists('/app')))).toEqual([true, false]);
+    expect(own.tree.exists('/app')).toBeDefined();
+    const ports = await freePortRanges(1, 3);
+    const other = await waitReason((more) => instanceIn(at('other'), 0, ports, { backups, name: 'other', ...more }));
+    expect(other).toContain('has backups of shop, but none of other');
   });
 });
 

@@ -109,7 +109,9 @@ test('the name of a file counts only if the file has no label', async () => {
 });
 
 test("a rehearsal's download does not count as a backup of the real fleet", async () => {
-  const backups = { to: temporaryDirectory('store'), restore: true, readOnly: true };
+  const backups = { to: temporaryDirectory('store'), readOnly: true };
+  await using shop = await start('shop');
+  copyFileSync(await download(shop), join(backups.to, 'snapshot.1'));
   await using rehearsal = await start('shop', { backups });
   expect(readFileSync(await download(rehearsal), 'latin1')).not.toContain('# backup.');
 });

@@ -2,8 +2,9 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
-import { backup, createEnsembleNode, restore } from '../../../src/index.ts';
+import { backup, createEnsembleNode, memoryStorage, restore } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { waitReason } from '../../support/wait-reason.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/server-process.ts';
 
@@ -34,21 +35,43 @@ test('each fleet restores its own latest backup, whoever took it', async () => {
   }
   for (const name of ['production', 'staging']) await backup(join(root, name), to);
 
-  for (const name of ['production', 'staging', 'third']) {
-    await using node = await start(name, `new-${name}`, { to, restore: true, readOnly: true });
-    expect(node.tree.getData('/orders')?.text()).toBe(name === 'third' ? undefined : name);
+  for (const name of ['production', 'staging']) {
+    await using node = await start(name, `new-${name}`, { to, readOnly: true });
+    expect(node.tree.getData('/orders')?.text()).toBe(name);
   }
   await expect(restore(to, join(root, 'by-hand'))).rejects.toThrow(/(?=.*: fleet staging,)(?=.*: fleet production,)/s);
   const other = join(root, 'other');
   for (const directory of ['production', 'new-production']) await backup(join(root, directory), other);
   await expect(restore(other, join(root, 'by-hand')), 'a rehearsal has no label').rejects.toThrow('names no fleet');
-  await expect(start('third', 'unused', { to, readOnly: true })).rejects.toThrow('requires backups.restore');
+  await expect(start('third', 'unused', { to, readOnly: true, restore: false })).rejects.toThrow(
+    'requires backups.restore',
+  );
+});
+
+test('an empty instance waits and says why, unless its store is there and has no data', async () => {
+  const root = temporaryDirectory('store');
+  const [port] = await freePortRanges(1, 3);
+  const start = (name: string, dataDir: string, options: object) =>
+    createEnsembleNode({ name, dataDir: join(root, dataDir), discover: `127.0.0.1:${port}`, voters: 1, ...options });
+  const to = join(root, 'backups');
+  const reason = (name: string, options = {}) =>
+    waitReason((own) => start(name, `waits-${name}`, { backups: { to }, ...options, ...own }));
+
+  expect(await reason('shop')).toMatch(/cannot list the backups.*ENOENT/);
+  mkdirSync(to);
+  {
+    await using _ = await start('shop', 'first', { backups: { to, every: 1000 }, storage: memoryStorage() });
+    await eventually('an automatic backup', () => readdirSync(to).some((name) => name.startsWith('backup.')));
+  }
+  expect(await reason('blog')).toContain('has backups of shop, but none of blog');
+  expect(await reason('shop', { storage: memoryStorage() }), 'after the watch').toContain('into a custom storage');
 });
 
 test('a live restore is followed by a backup, without waiting for the interval', async () => {
   const [dataDir, to] = [temporaryDirectory('data'), temporaryDirectory('store')];
   const [port] = await freePortRanges(1, 3);
   const options = {
+    name: 'shop',
     dataDir,
     discover: `127.0.0.1:${port}`,
     voters: 1,

@@ -6,7 +6,7 @@ import { localStore } from './local-store.ts';
 
 const { bucketPort, orders, ...options } = JSON.parse(process.argv[2]);
 const store = localStore(bucketPort);
-const backups = { to: store, every: 3000, keep: 2, restore: true };
+const backups = { to: store, every: 3000, keep: 2 };
 const secret = 'the secret of this test';
 const node = await createEnsembleNode({ ...options, name: 'shop', secret, backups, logger: lineLogger() });
 node.closed.then(store.close, store.close);

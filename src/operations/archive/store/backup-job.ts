@@ -38,6 +38,8 @@ export class BackupJob {
     const { every } = this.plan;
     const { duty, clock, signal } = this.host;
     const steps = new BackupSteps(this.plan, this.host);
+    duty.updated = () => steps.witness();
+    steps.witness();
     for (let failures = 0; !signal.aborted; ) {
       let pause: number | undefined;
       if (duty.isOnDuty) {

@@ -15,14 +15,18 @@ import { StoreCatalogue } from './catalogue.ts';
 import { BadBackup, download } from './download.ts';
 import { chooseBackup } from './histories.ts';
 import { LabelSink, labelled } from './label.ts';
+import { removeMarks } from './marks.ts';
 import { prefixedAmong, prefixMistake } from './prefixes.ts';
 import { Pruning } from './pruning.ts';
-import type { StoreClient } from './store-client.ts';
+import { MAX_LAG, type StoreClient } from './store-client.ts';
 
 /** The resolution of the time in the name of a backup, in ms. */
 const SECOND = 1000;
 /** A fleet without a backup waits at most this long for its first, so that a faulty store shows at once. In ms. */
 const FIRST_DELAY = 10_000;
+/** How long the instance on duty waits for another voter to list a backup, and how often it checks, in ms. */
+const WITNESS_WAIT = 3 * MAX_LAG;
+const WITNESS_POLL = 100;
 
 export interface BackupPlan {
   /** The name of the fleet. */
@@ -52,6 +56,8 @@ export class BackupSteps {
   readonly #catalogue: StoreCatalogue;
   /** Monotonic ms. */
   readonly #firstAt: number;
+  /** The last backup that this instance has written or looked for. */
+  #sought = '';
 
   constructor(
     private readonly plan: BackupPlan,
@@ -69,6 +75,24 @@ export class BackupSteps {
     if (this.#isDue) await this.#write();
     const { written, good } = duty.ledger;
     if (written !== undefined && written.name !== good?.name) await this.#confirm(written);
+  }
+
+  /** Looks once for a backup that another instance has written, which counts as good only if this finds it. */
+  witness(): void {
+    const { duty } = this.host;
+    const { written, good } = duty.ledger;
+    if (written === undefined || written.name === good?.name || written.name === this.#sought || !duty.isVoter) return;
+    this.#sought = written.name;
+    // The instance on duty reports a backup that no other voter lists, and then passes the duty on.
+    this.#listingWith(written.name).catch(() => {});
+  }
+
+  async #isWitnessed(name: string): Promise<boolean> {
+    const { duty, clock, signal } = this.host;
+    const deadline = clock.now() + WITNESS_WAIT;
+    while (!duty.isListedElsewhere(name) && clock.now() < deadline && duty.ledger.written?.name === name)
+      await sleep(clock, WITNESS_POLL, signal);
+    return duty.isListedElsewhere(name);
   }
 
   get #isDue(): boolean {
@@ -90,7 +114,9 @@ export class BackupSteps {
       if (last === undefined) return;
       await download(store, last.name, () => new LabelSink());
       const good = { name: last.name, time: last.origin!.time };
-      if (duty.ledger.written === undefined) duty.record({ written: good, good });
+      if (duty.ledger.written !== undefined) return;
+      duty.record({ written: good });
+      if (await this.#isWitnessed(good.name)) duty.record({ good });
     } catch (error) {
       signal.throwIfAborted();
       logger('info', `taking a new backup, because the last one cannot be checked: ${asError(error).message}`);
@@ -114,6 +140,7 @@ export class BackupSteps {
       // A write can take effect although its call fails.
       if (!upload.hasBegun || !(await this.#listingWith(name).catch((): string[] => [])).includes(name)) throw error;
     }
+    this.#sought = name;
     duty.record({ written: { name, time } });
   }
 
@@ -122,7 +149,8 @@ export class BackupSteps {
     const { name } = backup;
     const bytes = await this.#readBack(name);
     const listed = await this.#listingWith(name);
-    if (listed.includes(name)) {
+    const isGood = listed.includes(name) && (await this.#isWitnessed(name));
+    if (isGood) {
       duty.record({ good: backup });
       logger('info', `wrote the backup ${name} (${bytes} bytes)`, { server: node.id });
     }
@@ -133,6 +161,10 @@ export class BackupSteps {
       if (prefixed !== undefined) throw new Error(`${prefixMistake(prefixed)}, or no backup can be restored`);
       throw new Error(`the store does not list ${name}, so it could not be restored. Does list() return all pages?`);
     }
+    // Two instances can be on duty for a moment, and the voters then look for the backup of only one.
+    if (!isGood && duty.ledger.written?.name === name)
+      throw new Error(`no other voter lists ${name}, so it would be lost with this instance. All must share the store`);
+    await removeMarks(this.host.store, listed, this.plan.fleet);
     await this.#checkChoice(listed).catch((error) => alarm('a restore would wait', asError(error).message));
   }
 
@@ -154,12 +186,13 @@ export class BackupSteps {
 
   /** The first listing that has `name`, or else the last one. */
   async #listingWith(name: string): Promise<readonly string[]> {
-    const { store } = this.host;
+    const { store, duty } = this.host;
     let listed: readonly string[] | undefined;
     const list = async (): Promise<readonly string[]> => {
       listed = await store.list();
-      if (listed.includes(name)) return listed;
-      throw new Error(`${name} is not listed`);
+      if (!listed.includes(name)) throw new Error(`${name} is not listed`);
+      duty.listed = name;
+      return listed;
     };
     return store.retry(list).catch((error: unknown) => listed ?? Promise.reject(error));
   }

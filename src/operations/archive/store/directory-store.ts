@@ -8,6 +8,7 @@ import type { FileSystem } from '../../../seams/file-system.ts';
 import { runToCompletion } from '../run-steps.ts';
 import { type Origin, parseBackupName } from './backup-names.ts';
 import { fleetOfHeartbeat } from './heartbeat.ts';
+import { fleetOfMark } from './marks.ts';
 
 const PIECE_BYTES = 1 << 20;
 /** A temporary file is named after its start time and its entry. Those of release 0.5.0 have no start time. */
@@ -75,7 +76,7 @@ export function directoryStore(directory: string, fs: FileSystem, clock: Clock):
 function isLeftOver(name: string, writer: Origin): boolean {
   const [, startedAt, entry = ''] = TEMPORARY.exec(name) ?? [];
   const origin = parseBackupName(entry)?.origin;
-  if ((origin?.fleet ?? fleetOfHeartbeat(entry)) !== writer.fleet) return false;
+  if ((origin?.fleet ?? fleetOfHeartbeat(entry) ?? fleetOfMark(entry)) !== writer.fleet) return false;
   const age = writer.time - (origin?.time ?? Number(startedAt));
   return age > (origin?.ensembleId === writer.ensembleId ? 0 : ABANDONED_AFTER);
 }

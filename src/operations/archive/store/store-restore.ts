@@ -10,19 +10,34 @@ import { StateSink } from '../state-sink.ts';
 import { backupsAmong } from './backup-names.ts';
 import { type Inventory, StoreCatalogue } from './catalogue.ts';
 import { BadBackup, download, judged } from './download.ts';
+import { heartbeatName } from './heartbeat.ts';
 import { chooseBackup } from './histories.ts';
 import { LifeWatch } from './life-watch.ts';
+import { marksAmong, writeMark } from './marks.ts';
 import { PrefixCheck, prefixMistake } from './prefixes.ts';
 import type { StoreClient } from './store-client.ts';
 
 const MANUAL = 'docs/operations/backups.md';
 const HOW_TO_CHOOSE = `Move the backups that you do not want out of the store, or restore one into the empty directory of one instance with \`zab-ensemble restore FILE DATA_DIR\` (${MANUAL})`;
 
+const HOW_TO_START_EMPTY = `To start without data, set backups.restore to false for this start (${MANUAL})`;
+const NOT_INTO_STORAGE =
+  'which cannot be restored into a custom storage. Start the instances without the option storage, and move them to it afterwards';
+const MAX_OWNERS = 5;
+
+interface Choice {
+  /** Names the backup to restore. It is '' if the fleet is to start empty, and null if it must do neither. */
+  readonly newest: string | null;
+  /** Why the fleet has to wait. */
+  readonly doubt?: string;
+}
+
 export interface RestorePlan {
   readonly fleet: string;
   readonly dataDir: string;
   readonly restore: boolean;
   readonly readOnly: boolean;
+  readonly hasStorage: boolean;
 }
 
 /** What a store means for an instance that has no ensemble. Methods reject if the store fails. */
@@ -49,24 +64,48 @@ export class StoreRestore {
     return this.#watch.hasSeenWriter;
   }
 
-  async look(): Promise<{ readonly newest?: string; readonly doubt?: string; readonly life?: string }> {
+  async look(): Promise<Choice & { readonly life?: string; readonly marks: readonly number[] }> {
     const { fleet, restore, readOnly } = this.plan;
     const names = await this.store.list();
-    await this.#prefixes.look(names);
+    if (restore) await this.#prefixes.look(names);
     const backups = backupsAmong(names);
     const inventory: Inventory = restore
       ? await this.#catalogue.inventory(names)
       : { backups, heartbeats: await this.#catalogue.heartbeats(names), faults: new Map() };
     this.#inventory = inventory;
     const life = readOnly ? undefined : this.#watch.observe({ backups, heartbeats: inventory.heartbeats });
-    if (!restore) return { life };
+    return { ...(restore ? this.#choice() : { newest: '' }), life, marks: marksAmong(names, fleet) };
+  }
+
+  mark(id: number): Promise<void> {
+    return writeMark(this.store, this.plan.fleet, id);
+  }
+
+  #choice(): Choice {
+    const { fleet, readOnly, hasStorage } = this.plan;
     const { found } = this.#prefixes;
-    if (found !== undefined) return { life, newest: found.name, doubt: `${prefixMistake(found)} (${MANUAL})` };
-    const { backup, doubt } = chooseBackup(fleet, inventory);
-    const [corrupt] = inventory.faults.keys();
+    if (found !== undefined) return { newest: found.name, doubt: `${prefixMistake(found)} (${MANUAL})` };
+    const { backup, doubt } = chooseBackup(fleet, this.#inventory);
+    const [corrupt] = this.#inventory.faults.keys();
     // Beside a live fleet, the instances of a rehearsal might never see the same backup as the newest.
-    const newest = readOnly && backup?.origin ? `that of ensemble ${backup.origin.ensembleId}` : backup?.name;
-    return { life, newest: newest ?? corrupt, doubt: doubt && `${doubt}. ${HOW_TO_CHOOSE}` };
+    const newest =
+      readOnly && backup?.origin ? `that of ensemble ${backup.origin.ensembleId}` : (backup?.name ?? corrupt);
+    if (newest !== undefined && !hasStorage) return { newest, doubt: doubt && `${doubt}. ${HOW_TO_CHOOSE}` };
+    const reason = newest === undefined ? this.#whyNotNew() : `the store has ${newest}, ${NOT_INTO_STORAGE}`;
+    if (reason === undefined) return { newest: '' };
+    return { newest: null, doubt: readOnly ? reason : `${reason}. ${HOW_TO_START_EMPTY}` };
+  }
+
+  /** Why a fleet without a backup might still have had data. */
+  #whyNotNew(): string | undefined {
+    const { fleet, readOnly } = this.plan;
+    const { backups, heartbeats } = this.#inventory;
+    const owners = [...new Set(backups.map(({ origin }) => origin?.fleet))].slice(0, MAX_OWNERS);
+    if (owners.length > 0)
+      return `the store has backups of ${owners.join(' and ')}, but none of ${fleet}. If this fleet was renamed, give it its old name. If it is new, give it a directory or prefix of its own`;
+    if (heartbeats.length > 0)
+      return `the store has no backup of ${fleet}, although ${heartbeatName(fleet, heartbeats[0].ensembleId)} shows that it has run. Put a backup there, or remove that entry`;
+    return readOnly ? 'the store has no backup to rehearse with. Check the option backups.to' : undefined;
   }
 
   /** Only a backup that was read and is corrupt makes way for an older one. */
@@ -82,22 +121,6 @@ export class StoreRestore {
     this.#hasRestored = true;
     const skipped = faults.length === 0 ? '' : `. Newer ones are corrupt: ${faults.join('; ')}`;
     this.alarm(`no instance has data, so the fleet is founded from ${name}. Later writes are lost${skipped}`);
-  }
-
-  foundedEmpty(): void {
-    const { fleet, restore, readOnly } = this.plan;
-    const advice = `If it should have their data, found it again from one of them (${MANUAL}#found-a-fleet-from-data)`;
-    const { found } = this.#prefixes;
-    if (found !== undefined)
-      return this.alarm(`${fleet} starts empty beside its backups, and ${prefixMistake(found)}. ${advice}`);
-    const owners = this.#inventory.backups.map(({ origin }) => (origin ? `of ${origin.fleet}` : 'made by hand'));
-    if (owners.length === 0) {
-      if (readOnly || this.#inventory.heartbeats.length > 0)
-        this.alarm(`${fleet} starts empty, because the store has no backup of its earlier ensemble`);
-      return;
-    }
-    const reason = restore ? 'A fleet restores only those of its own name' : 'The option backups.restore is off';
-    this.alarm(`${fleet} starts empty beside backups ${[...new Set(owners)].join(' and ')}. ${reason}. ${advice}`);
   }
 
   /** An operator can have chosen the older data, but it can also be left from a start that was interrupted long ago. */
@@ -117,7 +140,9 @@ export class StoreRestore {
       const { backup, doubt } = chooseBackup(this.plan.fleet, inventory);
       if (doubt !== undefined) throw new Error([...faults, `${doubt}. ${HOW_TO_CHOOSE}`].join('; '));
       if (backup === undefined)
-        throw new Error(`none is usable, and the fleet starts empty only if they are removed: ${faults.join('; ')}`);
+        throw new Error(
+          `none is usable, and the fleet starts empty only with backups.restore set to false: ${faults.join('; ')}`,
+        );
       try {
         const { sink } = await download(this.store, backup.name, () => new StateSink(true));
         return { name: backup.name, loaded: [judged(() => backupIn(sink, 'it'))], faults };

@@ -48,7 +48,7 @@ class Disasters implements World {
   constructor(readonly sim: Simulator) {
     const { chance, kernel } = sim;
     const every = chance.pick([1000, 2000, 2000, 2000, 3000, 3000, 3000, 4000, 5000, 15_000]);
-    const backups = { every, keep: chance.pick([1, 1, 2, 3]), restore: true };
+    const backups = { every, keep: chance.pick([1, 1, 2, 3]) };
     this.#chance = chance;
     this.ids = idsOf(sim.seed);
     this.rules = new BackupRules(kernel, 3 * Math.min(Math.max(every, 3000), 10_000));
@@ -120,10 +120,14 @@ class Disasters implements World {
     }
   }
 
+  get #isHopeless(): boolean {
+    return this.rules.intact('production').every(({ ensemble }) => this.rules.abandoned.has(ensemble));
+  }
+
   /** Does what is left to an operator if the store has unrelated histories, or no intact backup. */
   #intervene(site: Site): void {
     const { rules, store } = this;
-    const isHopeless = rules.intact('production').every(({ ensemble }) => rules.abandoned.has(ensemble));
+    const isHopeless = this.#isHopeless;
     for (const { name, owner, ensemble } of rules.entries.values()) {
       if (owner !== 'production' || !(rules.abandoned.has(ensemble) || (isHopeless && name.startsWith('backup.'))))
         continue;
@@ -135,6 +139,7 @@ class Disasters implements World {
     rules.count('fleets that an operator has emptied');
     site.lines.length = 0;
     site.lose();
+    rules.mayStartEmpty = true;
     site.fill();
   }
 
@@ -143,6 +148,7 @@ class Disasters implements World {
     await this.#pass(this.#chance.below(2 * this.rules.patience), () => site.serves);
     await this.#require('Restores', site, () => site.serves);
     this.rules.partitionedAt = undefined;
+    this.rules.mayStartEmpty = false;
   }
 
   /** The time between two disasters, which can be too short for a backup. */
@@ -181,6 +187,8 @@ class Disasters implements World {
   }
 
   async #rehearse(): Promise<void> {
+    // A rehearsal waits for a backup.
+    if (this.#isHopeless) return;
     const { options } = this.#production;
     const backups = { ...options.backups, readOnly: true };
     const site = new Site(this, { ...options, owner: 'rehearsal', voters: 1, backups });

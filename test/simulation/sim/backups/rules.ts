@@ -30,6 +30,8 @@ interface Entry {
  *
  * - OwnHistory: no instance serves a znode of another fleet, and no rehearsal changes the store.
  * - NewestBackup: an ensemble begins with the newest intact backup that the store showed at the loss, or a later one.
+ * - NeverEmpty: an ensemble begins empty only if an operator allows it, or the store showed no backup and no heartbeat
+ *   of production at the loss.
  * - LastBackupStays: a fleet removes only its own entries, and always keeps an intact backup that is as new as the last
  *   that it has reported.
  * - NoSecondEnsemble: no ensemble is founded while another has data, unless faults have kept that from the store.
@@ -47,6 +49,8 @@ export class BackupRules implements StoreObserver {
   readonly reported = new Map<Owner, Entry>();
   /** Since when empty instances are cut off from the live fleet. */
   partitionedAt: number | undefined;
+  /** Whether an operator has set `restore: false` for the starts of production, until it serves. */
+  mayStartEmpty = false;
   readonly #instances = new Map<SimInstance, { owner: Owner; startedAt: number; ensemble: string }>();
   /** When the store began to show each write of production, and when faults held up such writes. */
   readonly #signs: number[] = [];
@@ -174,8 +178,14 @@ export class BackupRules implements StoreObserver {
     if (owner !== 'production' || this.ensembles.includes(ensemble)) return;
     const rival = [...this.holders].find((other) => this.#instances.get(other)!.ensemble !== ensemble);
     if (rival === undefined) {
-      this.#checkOrigin(instance, marks, this.wasInvisible ? this.partitionedAt! : this.#lostAt);
+      const lostAt = this.wasInvisible ? this.partitionedAt! : this.#lostAt;
+      this.#checkOrigin(instance, marks, lostAt);
       const isRestored = instance.server!.epoch > 0x10000;
+      const sign = [...this.entries.values()].find(
+        ({ name, shownAt }) => shownAt <= lostAt && /^(?:backup\.|snapshot\.|alive\.shop\.[\da-f]{16}$)/.test(name),
+      );
+      if (sign && !isRestored && !this.mayStartEmpty)
+        this.#fail('NeverEmpty', `server ${instance.id} serves an empty ensemble beside ${sign.name}`);
       this.count(isRestored ? 'ensembles: restored' : 'ensembles: empty');
       if (!isRestored) for (const former of this.ensembles) this.abandoned.add(former);
     } else if (this.wasInvisible) {

@@ -114,7 +114,8 @@ export class Site {
   }
 
   #launch(instance: SimInstance): Launch {
-    const { name, voters, backups } = this.options;
+    const { owner, name, voters, backups } = this.options;
+    const isEmptied = owner === 'production' && this.world.rules.mayStartEmpty;
     const { sockets, machine } = instance.setup;
     const lookup: Sockets['lookup'] = (host, done) => {
       if (host !== 'app') return sockets.lookup(host, done);
@@ -124,7 +125,7 @@ export class Site {
     return {
       settings: { discover: 'app', secret: 'secret', name, voters },
       sockets: { ...sockets, lookup },
-      backups: { ...backups, to: this.world.store.clientOf(instance) },
+      backups: { ...backups, ...(isEmptied && { restore: false }), to: this.world.store.clientOf(instance) },
       logger: (_level, text) => {
         this.lines.push(text);
         this.world.rules.logged(text);

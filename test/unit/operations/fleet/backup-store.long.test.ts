@@ -18,6 +18,12 @@ const logs = (rig, text: string, count = 1, ms = 90_000) => within(rig, ms, () =
 const never = () => new Promise<never>(() => {});
 const WROTE = 'wrote the backup';
 
+/** Returns before the first backup. A listing that is wrong from the start would stop the founding. */
+function founded(rig): Promise<unknown> {
+  rig.bootAll();
+  return within(rig, 10_000, () => rig.fleet.ensembleId !== undefined);
+}
+
 /** Hides each entry from reads or listings for `ms` after its first write. */
 function lag({ store, sim }, method: 'read' | 'list', ms: number): void {
   const [write, read, list] = [store.write, store.read, store.list].map((one) => one.bind(store));
@@ -63,8 +69,8 @@ test('a write that takes effect and then fails is not repeated', async () => {
 
 test('a listing of only the first page is reported, and the store does not grow', async () => {
   using rig = prepare(3);
+  await founded(rig);
   rig.store.list = async () => stored(rig).slice(0, 1);
-  rig.bootAll();
   await logs(rig, 'Does list() return all pages?');
   const [good] = stored(rig);
   await rig.kernel.sleep(120_000);
@@ -84,10 +90,18 @@ const elsewhere = (folder: string, fleet = 'shop') => folder + backupName(fleet,
 
 test('a listing with a prefix is reported as that after a backup', async () => {
   using rig = prepare(3);
+  await founded(rig);
   listWithPrefix(rig);
-  rig.bootAll();
   await logs(rig, 'a backup has failed');
   expect(linesWith(rig, 'a backup has failed')).toEqual([expect.stringContaining(MISTAKE)]);
+});
+
+test('a listing with a prefix stops a founding', async () => {
+  using rig = prepare(3);
+  listWithPrefix(rig);
+  rig.bootAll();
+  await logs(rig, 'list() returns each name as it was written');
+  expect(rig.fleet.ensembleId).toBeUndefined();
 });
 
 test('a restore waits while its backups are listed with a prefix, also through a failed read', async () => {
@@ -108,15 +122,6 @@ test('a restore waits while its backups are listed with a prefix, also through a
   await logs(rig, `founded from ${name}`);
 });
 
-test('without a restore, the warning of an empty start names the prefix', async () => {
-  using rig = prepare(3);
-  rig.store.entries.set(elsewhere(''), new TextEncoder().encode('ZKSN'));
-  listWithPrefix(rig);
-  rig.bootAll();
-  await rig.settle();
-  expect(linesWith(rig, 'shop starts empty beside its backups')[0]).toContain(MISTAKE);
-});
-
 test.each([
   ['rejects', () => Promise.reject(new Error('NoSuchKey'))],
   ['returns an error page', () => [new TextEncoder().encode('<Error>NoSuchKey</Error>')]],
@@ -128,7 +133,7 @@ test.each([
   rig.store.read = (name) => (rig.store.entries.has(name) ? read(name) : missing());
   rig.bootAll();
   await logs(rig, WROTE, 3);
-  expect(rig.lines.filter((line) => /prefix|starts empty|has failed|store of backups/.test(line))).toEqual([]);
+  expect(rig.lines.filter((line) => /prefix|has failed|store of backups/.test(line))).toEqual([]);
 });
 
 test('a copy of a backup in a subfolder does not prevent its restore', async () => {
@@ -141,8 +146,8 @@ test('a copy of a backup in a subfolder does not prevent its restore', async () 
 
 test('a listing that still shows the temporary file of a backup is not taken for a prefix', async () => {
   using rig = prepare(3);
+  await founded(rig);
   rig.store.list = async () => stored(rig).map((name) => `tmp.1.${name}`);
-  rig.bootAll();
   await logs(rig, 'the store does not list');
 });
 
@@ -280,7 +285,7 @@ test.each(some([true], [false]))(
     expect(rig.fleet.ensembleId).toBeUndefined();
     end();
     await rig.settle(60_000);
-    expect(linesWith(rig, 'no backup of its earlier ensemble').length > 0).toBe(!restore);
+    expect(linesWith(rig, 'founded from')).toHaveLength(restore ? 1 : 0);
   },
 );
 
@@ -321,14 +326,6 @@ test('a fleet waits between two histories, and continues when one is moved away'
   expect(rig.fleet.ensembleId).toBeUndefined();
   rig.store.entries.delete(other);
   await logs(rig, `founded from ${own}`);
-});
-
-test.each([true, false])('a fleet that starts empty beside backups says so (restore: %s)', async (restore) => {
-  using rig = prepare(3, restore);
-  rig.store.entries.set(backupName('old-name', 'f'.repeat(16), makeZxid(9, 1), 0), new Uint8Array());
-  rig.bootAll();
-  await rig.settle();
-  expect(linesWith(rig, 'shop starts empty beside backups of old-name')).not.toEqual([]);
 });
 
 test('a fleet with a long name restores', async () => {

@@ -7,6 +7,7 @@ import { recordOf } from '../../../../src/testing/fleet/memberships.ts';
 import { DATA_DIR } from '../../../../src/testing/server.ts';
 import { configText, serversIn } from '../../../../src/zab/ensemble-config.ts';
 import { some } from '../../../support/thorough.ts';
+import { stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
 import { started, within } from './steps.ts';
@@ -89,7 +90,7 @@ test.for(some(['currentEpoch'], ['log.1', 'snapshot.100000001']))('an instance t
 });
 
 test.for([
-  [false, 'set the option backups.restore'],
+  [false, 'set the option backups without restore: false'],
   [true, 'The store has no backup'],
 ] as const)('without a backup they wait, and say what can help (restore: %s)', async ([restore, advice]) => {
   using rig = await withOneSurvivor(restore);
@@ -164,7 +165,7 @@ test('a first voter that has only accepted an epoch leaves, and is no new voter 
   const voter = promised()!;
   const others = rig.instances.filter((one) => one !== voter);
   rig.crash(voter);
-  await within(rig, 60_000, () => others.every(({ isReady }) => isReady) && store.entries.size > 1);
+  await within(rig, 60_000, () => others.every(({ isReady }) => isReady) && stored({ store }).length > 0);
   for (const other of others) rig.crash(other);
   rig.dns = () => [voter.address];
   rig.sim.checks.ledger.forgot(voter.id);

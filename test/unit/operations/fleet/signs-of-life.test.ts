@@ -20,7 +20,7 @@ async function running(size: number, thread = false) {
   const rig = prepare(size, false, thread);
   useBackups(rig.sim, { to: rig.store });
   rig.bootAll();
-  await within(rig, 30_000, () => rig.store.entries.size === 2);
+  await within(rig, 30_000, () => linesWith(rig, 'wrote the backup').length > 0 && rig.store.entries.size === 2);
   return rig;
 }
 
@@ -30,7 +30,6 @@ async function watch({ entries }): Promise<number> {
   for (const [name, bytes] of entries) rig.store.entries.set(name, bytes);
   rig.bootAll();
   await rig.settle(60_000);
-  expect(linesWith(rig, 'starts empty')).not.toEqual([]);
   return Number(/for (\d+) s/.exec(linesWith(rig, 'watching the store')[0])![1]);
 }
 
@@ -96,7 +95,7 @@ test('a shutdown adds no heartbeat to a store that has none', async () => {
   using rig = prepare(3);
   useBackups(rig.sim, { to: rig.store, every: 1000 });
   rig.bootAll();
-  await within(rig, 30_000, () => rig.store.entries.size > 0);
+  await within(rig, 30_000, () => linesWith(rig, 'wrote the backup').length > 0);
   await shutDown(rig, rig.instances);
   expect([...rig.store.entries.keys()].filter((name) => name.startsWith('alive'))).toEqual([]);
 });
