@@ -15,7 +15,7 @@ export interface FleetOptions
     | string
     | readonly string[]
     | (() => string | readonly string[] | Promise<string | readonly string[]>);
-  /** The name of the application. Instances with different names refuse each other. @default 'default' */
+  /** The name of the application. Instances with different names refuse each other. @default 'default' with `secret`, and otherwise required */
   readonly name?: string | undefined;
   /**
    * How many instances vote. Three tolerate one failure, and five tolerate two. The others are observers. @default 3
@@ -26,7 +26,7 @@ export interface FleetOptions
    * list, the first is used and up to 8 are accepted, for a rotation; later entries that are undefined or empty are
    * ignored.
    *
-   * @default none, which lets any process that reaches the ports join, and causes a warning
+   * @default none, which is refused beyond loopback
    */
   readonly secret?: string | readonly (string | undefined)[] | undefined;
   /**
@@ -64,7 +64,12 @@ export interface FleetOptions
         readonly every?: number | undefined;
         /** How many backups of this ensemble to retain. @default 24 */
         readonly keep?: number | undefined;
-        /** Whether instances that are all empty found their ensemble from the newest good backup. @default false */
+        /**
+         * Whether instances that are all empty found their ensemble from the newest good backup. They then start without
+         * data only if the store has none, and wait if they cannot tell.
+         *
+         * @default true
+         */
         readonly restore?: boolean | undefined;
         /** For a rehearsal: the fleet restores even beside a live one, and never writes to the store. @default false */
         readonly readOnly?: boolean | undefined;

@@ -207,9 +207,16 @@ export interface PortableNodeOptions {
    * another credential that this server verifies. `enforceAuthSchemes` limits those other ways. Use a long random
    * string. In a list, entries after the first can be undefined, and their use is logged.
    *
-   * @default none, which admits every client
+   * @default none, which keeps those ports on loopback unless clients must authenticate in another way
    */
   readonly clientSecret?: string | readonly (string | undefined)[] | undefined;
+  /**
+   * Lets ports listen beyond loopback without credentials, on a trusted network. Anyone who reaches them can then read
+   * and change all data. `'warn'`, which `configFromZooCfg` sets, also logs once which ports are open.
+   *
+   * @default false
+   */
+  readonly insecure?: boolean | 'warn' | undefined;
   /** Custom authentication schemes, by name. Every participant needs the same ones. @default none */
   readonly authProviders?: Readonly<Record<string, AuthProvider>> | undefined;
   /**
@@ -225,7 +232,7 @@ export interface PortableNodeOptions {
    * @default true
    */
   readonly extendedTypes?: boolean | undefined;
-  /** Rejects writes that exceed a hard quota with QUOTA_EXCEEDED. @default false */
+  /** Rejects writes that exceed a hard quota with QUOTA_EXCEEDED. @default true */
   readonly enforceQuota?: boolean | undefined;
   /**
    * The size of the tree, in bytes, beyond which writes that add data fail with QUOTA_EXCEEDED. `Infinity` turns the
@@ -252,10 +259,10 @@ export interface PortableNodeOptions {
    */
   readonly procedures?: Readonly<Record<string, Procedure>> | undefined;
   /**
-   * Whether procedures can read every znode, or only those that their caller can read. Must be the same on every
+   * Whether procedures can read only the znodes that their caller can read, or all. Must be the same on every
    * participant.
    *
-   * @default 'all'
+   * @default 'caller'
    */
   readonly procedureReads?: 'all' | 'caller' | undefined;
   /**
@@ -268,7 +275,7 @@ export interface PortableNodeOptions {
   /**
    * The address of the client port: '::' for all IPv4 and IPv6 addresses, '0.0.0.0' for all IPv4 addresses.
    *
-   * @default '::'
+   * @default '::' with credentials or `insecure`, and otherwise '127.0.0.1'
    */
   readonly clientHost?: string | undefined;
   /**
@@ -290,7 +297,7 @@ export interface PortableNodeOptions {
   readonly sockets?: Sockets | undefined;
   /** The port on which to serve clients over TLS. 0 selects a free port. @default no port */
   readonly secureClientPort?: number | undefined;
-  /** The address of the secure client port. @default '::' */
+  /** The address of the secure client port. @default as for `clientHost`, with mutual TLS as a credential */
   readonly secureClientHost?: string | undefined;
   /** The TLS sockets for the secure client port. Required with `secureClientPort`. */
   readonly secureSockets?: Sockets | undefined;

@@ -13,9 +13,8 @@ export type ProcedureTree = Pick<
  * The first argument of a procedure. Its writes become one transaction when the procedure returns. If the procedure
  * refuses or throws, nothing is written.
  *
- * Its reads are those of {@link TreeReader}. They see its own writes and every transaction that the leader has proposed,
- * and can read every znode. With `procedureReads: 'caller'` they throw NO_AUTH where the caller's own request would be
- * rejected.
+ * Its reads are those of {@link TreeReader}. They see its own writes and every transaction that the leader has proposed.
+ * They throw NO_AUTH where the caller's own request would be rejected, unless `procedureReads` is `'all'`.
  *
  * Writes are checked like those of the calling session. One that is rejected throws, and the call fails with that
  * error even if the procedure catches it. Missing parents are created without data, with the caller's default ACL.

@@ -2,7 +2,7 @@ import type Long from 'long';
 import { compareZxid } from '../base/model/zxid.ts';
 import { Fifo } from '../base/util/fifo.ts';
 import { getOrAdd } from '../base/util/get-or-add.ts';
-import type { QuotaUse } from './quota.ts';
+import { QUOTA_ROOT, type QuotaUse } from './quota.ts';
 import type { ZnodeTree } from './tree.ts';
 
 /** What the transaction `zxid` adds at an inner path; negative for what it frees. */
@@ -40,6 +40,8 @@ export class ProposedUsage {
   }
 
   add(zxid: Long, path: string, bytes: number, count: number): void {
+    // A change that precedes the proposal of the first quota is applied before that quota counts its subtree.
+    if (this.#additions.length === 0 && !this.#tree.quotas.any && !path.startsWith(QUOTA_ROOT)) return;
     const addition = { zxid, path, bytes, count };
     this.#additions.push(addition);
     this.#tentative++;

@@ -5,7 +5,7 @@ import type { ZnodeTable } from './store/znode-table.ts';
  * Quotas (docs/internals/protocol/configuration.md#quotas): /zookeeper/quota<path>/zookeeper_limits sets one on <path>,
  * and zookeeper_stats next to it holds the usage. Each server keeps the stats up to date locally, without transactions.
  */
-const QUOTA_ROOT = '/zookeeper/quota';
+export const QUOTA_ROOT = '/zookeeper/quota';
 const LIMITS = '/zookeeper_limits';
 const STATS = '/zookeeper_stats';
 

@@ -44,6 +44,10 @@ const PREREQUISITES = {
   '127.0.0.2': () => hasSecondLoopback,
   'permission to create PID namespaces': () =>
     runChildSync('unshare', ['--pid', '--fork', '--mount-proc', 'true'], { mayFail: true }).code === 0,
+  'permission to create network namespaces': () =>
+    runChildSync('unshare', ['--map-root-user', '--net', 'sh', '-c', 'PATH=$PATH:/usr/sbin:/sbin ip link set lo up'], {
+      mayFail: true,
+    }).code === 0,
   'permission to mount a tmpfs': () =>
     runChildSync('unshare', ['--map-root-user', '--mount', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()], {
       mayFail: true,

@@ -12,9 +12,15 @@ export const HOW_TO_MAKE_SECRET = 'Generate one with: openssl rand -hex 32';
 /** The length of 64 random bits in hexadecimal. */
 const MIN_LENGTH = 16;
 const MIN_DISTINCT = 6;
-/** What remains of an example, or of a variable that was not set or not expanded. */
-const PLACEHOLDER =
-  /change.?me|replace.?me|secret|passw(?:or)?d|example|undefined|\[object |^[$%<{].*[%>})]$|^\$[A-Z_]+$/i;
+/** What remains of a variable that was not set. */
+const UNSET = /undefined|\[object |^(?:null|none|nil|false|true|<no value>)$/i;
+/** A variable that a shell, an orchestrator or a template has not expanded. */
+const UNEXPANDED = /^(?:\$[A-Z_][A-Z\d_]*|\$[a-z_]+|%\w+%|<[\w .-]+>|\$\([\w ./-]+\)|(?:\$\{|\{\{)[\w .:|?'"{}-]+\})$/;
+/** What remains of an example. */
+const EXAMPLE = /change.?me|replace.?me|^(?:(?:my|your).?)?(?:secret|passw(?:or)?d|example|todo)(?:.?here)?$/i;
+const COMMON_WORD = /secret|passw(?:or)?d|example/i;
+/** A random secret can have a descriptive prefix. */
+const RANDOM_PART = /(?=[a-z]*\d)[a-z\d+/]{20}/i;
 const SEQUENCE = /^(?:0?123456789|abcdefgh|qwertyuiop)/i;
 
 /**
@@ -33,6 +39,29 @@ export function secretsOf(option: string, value: SecretOption): string[] {
   return secrets;
 }
 
+/** Why `secret` is no secret at all, as the predicate of a sentence. `names` are public, such as a fleet's name. */
+function placeholderIn(secret: string, names: readonly string[]): string | undefined {
+  const text = secret.trim().replace(/^(["'])(.*)\1$/, '$2');
+  if (text === '') return 'is blank';
+  if (/^#\s/.test(text) && !text.includes('\n')) return 'looks like a comment';
+  if (names.includes(text)) return 'is the name of the fleet';
+  const isPlaceholder = [UNSET, UNEXPANDED, EXAMPLE].some((pattern) => pattern.test(text));
+  return isPlaceholder && !RANDOM_PART.test(text) ? 'looks like a placeholder' : undefined;
+}
+
+const entryOf = (option: string, secrets: readonly string[], index: number): string =>
+  secrets.length > 1 ? `entry ${index + 1} of option ${option}` : `option ${option}`;
+
+/** A clause about the first of the secrets that is a placeholder. Any of them admits its holder, so one is enough. */
+export function placeholderAmong(
+  option: string,
+  secrets: readonly string[],
+  names: readonly string[] = [],
+): string | undefined {
+  const index = secrets.findIndex((secret) => placeholderIn(secret, names) !== undefined);
+  return index < 0 ? undefined : `${entryOf(option, secrets, index)} ${placeholderIn(secrets[index], names)}`;
+}
+
 /** Warns about each secret that can be guessed. `names` are public words, such as the name of the fleet. */
 export function warnIfWeak(
   option: string,
@@ -41,20 +70,15 @@ export function warnIfWeak(
   names: readonly string[] = [],
 ): void {
   secrets.forEach((secret, index) => {
-    const weakness = weaknessOf(secret.trim(), names);
-    const subject = secrets.length > 1 ? `entry ${index + 1} of option ${option}` : `option ${option}`;
-    if (weakness !== undefined) logger('warn', `${subject} ${weakness}, so it can be guessed. ${HOW_TO_MAKE_SECRET}`);
+    const weakness = placeholderIn(secret, names) ?? weaknessOf(secret.trim());
+    if (weakness !== undefined)
+      logger('warn', `${entryOf(option, secrets, index)} ${weakness}, so it can be guessed. ${HOW_TO_MAKE_SECRET}`);
   });
 }
 
-function weaknessOf(secret: string, names: readonly string[]): string | undefined {
-  if (secret === '') return 'is blank';
-  if (/^#\s/.test(secret) && !secret.includes('\n')) return 'looks like a comment';
-  if (names.includes(secret)) return 'is the name of the fleet';
+function weaknessOf(secret: string): string | undefined {
   if (secret.length < MIN_LENGTH) return `has fewer than ${MIN_LENGTH} characters`;
-  // A random secret can have a descriptive prefix.
-  const hasRandomPart = /(?=[a-z]*\d)[a-z\d+/]{20}/i.test(secret);
-  if (PLACEHOLDER.test(secret) && !hasRandomPart) return 'looks like a placeholder';
+  if (COMMON_WORD.test(secret) && !RANDOM_PART.test(secret)) return 'has a common word and no random part';
   const isRepeated = secret.repeat(2).indexOf(secret, 1) < secret.length;
   const isRegular = isRepeated || SEQUENCE.test(secret) || new Set(secret).size < MIN_DISTINCT;
   return isRegular ? 'follows a pattern' : undefined;

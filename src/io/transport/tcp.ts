@@ -68,6 +68,8 @@ export interface TcpOpenOptions extends TransportOptions {
    * attempts, so only a new connection notices quickly that a network works again.
    */
   readonly openTimeout?: number;
+  /** Whether the ports may listen beyond loopback only with credentials. The transport of Node.js enforces that. */
+  readonly isClosed?: boolean;
 }
 
 /** How a transport connects to other servers. */

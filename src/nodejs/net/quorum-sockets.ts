@@ -1,14 +1,10 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { optionError } from '../../base/validation/values.ts';
-import { defaultLogger } from '../../client/session/logging.ts';
 import type { QuorumSecurity, QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import type { ServerAddress } from '../../seams/transport.ts';
 import { type NodeSocketsOptions, nodeSockets } from './sockets.ts';
-
-const NO_CA =
-  'quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against the public CAs of Node.js';
 
 type IdentityCheck = (servername: string | undefined) => NonNullable<TlsServerOptions['checkClientIdentity']>;
 
@@ -36,7 +32,7 @@ export function quorumSockets(
       {
         ...options,
         connectTls: sslQuorum ? quorumTls : undefined,
-        listenTls: quorumTls && withCheck(quorumTls, checkOf, sslQuorum),
+        listenTls: quorumTls && withCheck(quorumTls, checkOf),
         portUnification,
       },
       { reusesChunks: true },
@@ -47,20 +43,12 @@ export function quorumSockets(
   };
 }
 
-/**
- * Adds `checkClientIdentity` to options that lack it. Returns the same object while the source does. If this server
- * `dials` with TLS, it warns when the first options trust every public CA, which only `clientAuth: 'none'` allows.
- */
-function withCheck(
-  source: Renewable<QuorumTlsOptions>,
-  checkOf: IdentityCheck,
-  dials: boolean,
-): () => TlsServerOptions {
+/** Adds `checkClientIdentity` to options that lack it. Returns the same object while the source does. */
+function withCheck(source: Renewable<QuorumTlsOptions>, checkOf: IdentityCheck): () => TlsServerOptions {
   let given: QuorumTlsOptions | undefined;
   let checked: TlsServerOptions = {};
   return () => {
     const options = typeof source === 'function' ? source() : source;
-    if (dials && given === undefined && !options.ca && options.clientAuth === 'none') defaultLogger('warn', NO_CA);
     if (options !== given)
       checked = { ...options, checkClientIdentity: options.checkClientIdentity ?? checkOf(options.servername) };
     given = options;

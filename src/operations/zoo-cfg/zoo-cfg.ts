@@ -89,8 +89,8 @@ const MAX_ID_WITH_TTLS = 254;
 
 /**
  * Parses a ZooKeeper configuration file, as described in the administrator's guide of ZooKeeper 3.8. Omitted settings
- * get ZooKeeper's defaults where the difference is observable (tickTime 3000, digests, no TTL znodes, no purging). A
- * file with at most one server line describes a standalone server.
+ * get ZooKeeper's defaults where the difference is observable (tickTime 3000, digests, no TTL znodes, no purging, quotas
+ * that only warn, open ports). A file with at most one server line describes a standalone server.
  *
  * A key is an error if ignoring it would make the server weaker than the file specifies (Kerberos, revocation checks, a
  * UDP election). Unknown keys and other keys without effect produce a warning. Throws a ZabError with code BAD_OPTIONS
@@ -99,7 +99,14 @@ const MAX_ID_WITH_TTLS = 254;
 export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext = {}): ZooCfg {
   const found = new Diagnostics();
   const draft: ConfigDraft = {
-    options: { tickTime: 3000, digest: true, extendedTypes: false, standaloneEnabled: true },
+    options: {
+      tickTime: 3000,
+      digest: true,
+      extendedTypes: false,
+      standaloneEnabled: true,
+      enforceQuota: false,
+      insecure: 'warn',
+    },
     tls: { client: { keyStore: {}, trustStore: {} }, quorum: { keyStore: {}, trustStore: {} } },
     admin: newAdminSettings(),
     sasl: { quorum: { ...NO_QUORUM_SASL } },

@@ -4,11 +4,12 @@ import type { ServerSpec } from '../../api/members.ts';
 import { refuseIneffective } from '../../base/validation/rules.ts';
 import { badOption, optionError } from '../../base/validation/values.ts';
 import { loggerOf } from '../../client/session/logging.ts';
-import { HOW_TO_MAKE_SECRET, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
+import { secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
 import { PORTS_PER_INSTANCE } from '../membership/instance-address.ts';
+import { secretGap } from './credentials.ts';
 import type { ResolvedFleet } from './fleet.ts';
-import { openClientPorts } from './open-ports.ts';
 import { DEFAULTS } from './settings.ts';
+import { hasModule } from './thread.ts';
 import type { AnyOptions } from './ways-to-start.ts';
 
 /* The rules that concern several options together. Each option already has the right type. */
@@ -37,25 +38,16 @@ function checkFileMode(options: AnyOptions): void {
 }
 
 /**
- * Refuses a `clientSecret` that no port asks for, and warns of one that is weak or undefined. `given` still has the
+ * Refuses a `clientSecret` that no port asks for, and warns of one that is weak. `given` still has the
  * keys whose value is undefined. A port among those counts, because instances that share their options might not all
  * open it.
  */
 export function checkClientSecret(options: AnyOptions, given: AnyOptions): void {
   // The module of a thread can export the port.
-  const hasModule = typeof options.thread === 'object' && options.thread.module !== undefined;
-  if (!('clientPort' in given || 'admin' in given || hasModule))
+  if (!('clientPort' in given || 'admin' in given || hasModule(options)))
     refuseIneffective(options, ['clientSecret'], 'without clientPort or admin, the ports that ask for it');
-  const logger = loggerOf(options.logger);
   if (options.clientSecret !== undefined)
-    warnIfWeak('clientSecret', secretsOf('clientSecret', options.clientSecret), logger);
-  // A fleet warns of open ports in any case.
-  const open = 'clientSecret' in given && options.discover === undefined ? openClientPorts(options) : [];
-  if (open.length > 0)
-    logger(
-      'warn',
-      `option clientSecret is undefined, so anyone who reaches ${open.join(' or ')} can use the tree. Set its variable`,
-    );
+    warnIfWeak('clientSecret', secretsOf('clientSecret', options.clientSecret), loggerOf(options.logger));
 }
 
 /** Rejects options under which a port would be less secure than they suggest. */
@@ -125,15 +117,15 @@ export function checkDistinctPorts(options: AnyOptions, own: ServerSpec | undefi
 /** Whether a port that listens on the host `a` also has the host `b`. */
 const covers = (a: string, b: string): boolean => a === b || a === '::' || (a === '0.0.0.0' && !b.includes(':'));
 
-export function checkClientAccess(options: FleetOptions, { secrets }: ResolvedFleet): void {
+/** Rejects a fleet that other applications or its own clients could join. */
+export function checkFleetSecret(options: FleetOptions, fleet: ResolvedFleet): void {
+  const gap = secretGap(options, fleet);
+  if (options.name === undefined && gap !== undefined)
+    throw optionError(
+      'name',
+      `required, because ${gap}, so two applications could merge their data. Choose a name. A fleet that already has data keeps it with name: '${fleet.name}'`,
+    );
   const clientSecrets = options.clientSecret === undefined ? [] : secretsOf('clientSecret', options.clientSecret);
-  if (clientSecrets.some((client) => secrets.some((member) => member.trim() === client.trim())))
+  if (clientSecrets.some((client) => fleet.secrets.some((member) => member.trim() === client.trim())))
     throw optionError('clientSecret', 'must differ from secret, or every client could join');
-  const open = openClientPorts(options);
-  if (open.length === 0) return;
-  const risk = `anyone who reaches ${open.join(' or ')} can use the tree without authentication`;
-  loggerOf(options.logger)(
-    'warn',
-    `${risk}, which the option secret does not prevent: set clientSecret. ${HOW_TO_MAKE_SECRET}`,
-  );
 }

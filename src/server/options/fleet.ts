@@ -2,7 +2,7 @@ import { asError } from '../../base/util/assert.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
 import { badOption, integerOption, optionError } from '../../base/validation/values.ts';
 import { canBeHost } from '../../client/remote/host-syntax.ts';
-import { HOW_TO_MAKE_SECRET, type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
+import { type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
 import type { Logger } from '../../seams/logger.ts';
 import {
   type Address,
@@ -58,7 +58,7 @@ export interface ResolvedFleet {
 
 /** Validates the options of a fleet. Throws BAD_OPTIONS. */
 export function resolveFleet(settings: FleetSettings, logger: Logger): ResolvedFleet {
-  const { discover, name = DEFAULTS.fleet.name, secret, host, listenHost } = settings;
+  const { discover, name = DEFAULTS.fleet.name, secret, host } = settings;
   if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
   const secrets = secretsOf('secret', secret ?? name);
   if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || !canBeHost(host)))
@@ -70,13 +70,7 @@ export function resolveFleet(settings: FleetSettings, logger: Logger): ResolvedF
   const defaultPort = integerOption('port', settings.port ?? DEFAULTS.fleet.port, 1, MAX_PORT);
   const { voters, replaceAfter } = valuesOf(FLEET_SETTINGS, settings);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
-  const isLocal = slots.every((slot) => isLoopback(slot.host ?? '')) && isLoopback(listenHost ?? 'localhost');
   if (secret !== undefined) warnIfWeak('secret', secrets, logger, [name]);
-  else if (!isLocal)
-    logger(
-      'warn',
-      `option secret is not set, so any process that reaches this instance can join its ensemble. ${HOW_TO_MAKE_SECRET}`,
-    );
   return {
     discover,
     name,

@@ -1,51 +1,116 @@
-import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
+import type { FleetOptions } from '../../api/fleet-options.ts';
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
-import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
+import { optionError } from '../../base/validation/values.ts';
+import { loggerOf } from '../../client/session/logging.ts';
+import { HOW_TO_MAKE_SECRET } from '../../io/auth/secrets.ts';
+import type { QuorumSecurity } from '../../seams/quorum-security.ts';
+import {
+  adminGap,
+  clientGap,
+  instanceGap,
+  memberGap,
+  NO_CLIENT_SECRET,
+  secureClientGap,
+  trustsPublicCas,
+} from './credentials.ts';
+import type { ResolvedFleet } from './fleet.ts';
 import { DEFAULTS } from './settings.ts';
+import { hasModule } from './thread.ts';
+import type { AnyOptions } from './ways-to-start.ts';
 
-/* Where the ports for clients are and whom they admit, judged from validated options. */
+/* No port listens beyond loopback without credentials, unless the option `insecure` is set. */
 
-type Options = Partial<EnsembleNodeOptions>;
+const LOOPBACK = '127.0.0.1';
 
-/** The names of the options whose ports listen beyond loopback and let anyone at the tree. */
-export function openClientPorts(options: Options): string[] {
-  const {
-    clientPort,
-    clientHost = DEFAULTS.clientHost,
-    secureClientPort,
-    secureClientHost = DEFAULTS.clientHost,
-    clientTls,
-    admin,
-  } = options;
-  const { clientSecret, enforceAuthSchemes: schemes = [] } = options;
-  if (clientSecret !== undefined || (schemes.length > 0 && !schemes.includes('digest'))) return [];
-  const isOpen = {
-    clientPort: clientPort !== undefined && !isLoopback(clientHost),
-    secureClientPort: secureClientPort !== undefined && !isLoopback(secureClientHost) && !isMutual(clientTls),
-    'admin.port':
-      admin !== undefined &&
-      !isLoopback(admin.host ?? DEFAULTS.http.host) &&
-      !needsCertificate(options) &&
-      (admin.portUnification === true || !isMutual(admin.tls, 'none')),
-  };
-  return Object.entries(isOpen).flatMap(([name, open]) => (open ? [name] : []));
+/** One or more ports that share their address and their credentials. */
+export interface Ports {
+  readonly name: string;
+  readonly host: string;
+  /** Why they admit strangers, if they do. */
+  readonly gap: string | undefined;
+  /** How to close them, as an imperative. */
+  readonly remedy: string;
 }
 
-/** Whether the only client port is one that requires a client certificate. */
-export const needsCertificate = ({ clientPort, clientTls }: Options): boolean =>
-  clientPort === undefined && isMutual(clientTls);
+export const memberPorts = (host: string, security: QuorumSecurity): Ports => ({
+  name: 'the quorum and election ports',
+  host,
+  gap: memberGap(security),
+  remedy: 'set quorumTls with its ca, or quorumSasl with a random password',
+});
 
-/** `withoutCa` is the default of `clientAuth` if there is no `ca`. */
-function isMutual(tls: Renewable<TlsServerOptions> | undefined, withoutCa: 'need' | 'none' = 'need'): boolean {
-  if (tls === undefined) return false;
-  try {
-    const { ca, clientAuth } = typeof tls === 'function' ? tls() : tls;
-    return (clientAuth ?? (ca === undefined ? withoutCa : 'need')) === 'need';
-  } catch {
-    // The certificates are being replaced, so assume the stricter setting.
-    return true;
+export const instancePorts = (options: FleetOptions, fleet: ResolvedFleet): Ports => ({
+  name: "the fleet's ports",
+  host: options.listenHost ?? fleet.slots.map(({ host = '::' }) => host).find((one) => !isLoopback(one)) ?? LOOPBACK,
+  gap: instanceGap(options, fleet),
+  remedy: `set host: '${LOOPBACK}' if all instances share a machine, or else give each the same random secret`,
+});
+
+/** The client ports, by the option for their address. */
+const CLIENT_PORTS = [
+  { name: 'clientPort', address: 'clientHost', gapOf: clientGap },
+  { name: 'secureClientPort', address: 'secureClientHost', gapOf: secureClientGap },
+] as const;
+
+function portsForClients(options: AnyOptions): Ports[] {
+  const remedy = 'set a random clientSecret';
+  const ports = CLIENT_PORTS.filter(({ name }) => options[name] !== undefined).map(({ name, address, gapOf }) => ({
+    name,
+    host: options[address] ?? DEFAULTS.clientHost,
+    gap: gapOf(options),
+    remedy,
+  }));
+  if (options.admin === undefined) return ports;
+  const host = options.admin.host ?? DEFAULTS.http.host;
+  const probes = 'serve probes and metrics with the option prometheus instead';
+  return [...ports, { name: 'admin.port', host, gap: adminGap(options), remedy: `${probes}, or ${remedy}` }];
+}
+
+export const areOpen = ({ host, gap }: Ports): boolean => gap !== undefined && !isLoopback(host);
+
+const riskOf = ({ name, host, gap }: Ports): string =>
+  `${name} on ${/^[0.:]+$/.test(host) ? 'all addresses' : host}, because ${gap}`;
+
+export const refusalOf = (ports: Ports): ZabError =>
+  new ZabError(
+    'BAD_OPTIONS',
+    `anyone on the network could use ${riskOf(ports)}. To prevent that, ${ports.remedy}. ${HOW_TO_MAKE_SECRET}. To open the ports on purpose, on a trusted network, set insecure: true`,
+  );
+
+/**
+ * Puts each client port that has neither credentials nor an address on loopback. The module of a thread can export
+ * either, so that thread decides.
+ */
+export function withLoopbackPorts<T extends AnyOptions>(options: T): T {
+  if (options.insecure || hasModule(options)) return options;
+  const local = CLIENT_PORTS.filter(
+    ({ name, address, gapOf }) => options[name] !== undefined && options[address] === undefined && gapOf(options),
+  );
+  return { ...options, ...Object.fromEntries(local.map(({ address }) => [address, LOOPBACK])) };
+}
+
+/**
+ * Throws BAD_OPTIONS for a port that would be open. `options` come from {@link withLoopbackPorts} of `given`, and
+ * `forServers` are the node's ports for other servers, if the options describe those.
+ */
+export function checkOpenPorts(options: AnyOptions, given: AnyOptions, forServers?: Ports): void {
+  const logger = loggerOf(options.logger);
+  const open = [forServers ?? [], hasModule(options) ? [] : portsForClients(options)].flat().filter(areOpen);
+  if (options.insecure === 'warn' && open.length > 0)
+    logger('warn', `anyone on the network can use ${open.map(riskOf).join(', and ')} (docs/zookeeper/security.md)`);
+  if (options.insecure) return;
+  if (trustsPublicCas(options))
+    throw optionError('quorumTls.ca', 'is required, or any server that a public CA has certified would be trusted');
+  if (open.length > 0) throw refusalOf(open[0]);
+  for (const { name, address, gapOf } of CLIENT_PORTS) {
+    if (options[address] === given[address]) continue;
+    // A node that other machines reach, or one that was meant to have credentials, probably has remote clients.
+    const gap = gapOf(options);
+    if (gap !== NO_CLIENT_SECRET || !isLoopback(forServers?.host ?? LOOPBACK))
+      logger('warn', `${name} listens only on ${LOOPBACK}, because ${gap}. If that is intended, set ${address}`);
   }
 }
 

@@ -13,11 +13,11 @@ import type { Hash } from '../../tree/digest-id.ts';
 import { MIN_RANDOM_ID, resolveServer } from '../membership/resolve-servers.ts';
 import { type ResolvedBackups, resolveBackups } from './backups.ts';
 import {
-  checkClientAccess,
   checkClientSecret,
   checkClientTls,
   checkDirectories,
   checkDistinctPorts,
+  checkFleetSecret,
   checkOtherPorts,
   checkSeamOptions,
   checkStaticNode,
@@ -25,6 +25,7 @@ import {
 import { type ResolvedFleet, resolveFleet } from './fleet.ts';
 import { FORMS, type Form, withFleetDefaults, withThreadDefaults } from './forms.ts';
 import { type ResolvedAdmin, type ResolvedPrometheus, resolveAdmin, resolvePrometheus } from './http.ts';
+import { checkOpenPorts, instancePorts, memberPorts, withLoopbackPorts } from './open-ports.ts';
 import { type ResolvedOptions, resolveOptions } from './resolve.ts';
 import { ENSEMBLE_NODE_RULES, NODE_RULES } from './tables.ts';
 import { type ResolvedThread, resolveThread, type UrlOf, withoutModuleParts } from './thread.ts';
@@ -40,6 +41,7 @@ import { type AnyOptions, checkWayToStart, type WayToStart } from './ways-to-sta
  * 3. `forms.ts` adds the defaults of a fleet, a single server or a thread, and the platform adds the missing seams.
  * 4. `resolve.ts` checks the ranges and fills in all other defaults, which `settings.ts` lists. `auth.ts`, `fleet.ts`,
  *    `backups.ts`, `http.ts` and `thread.ts` do the same for their groups of options.
+ * 5. `open-ports.ts` refuses a port that would admit strangers from the network.
  *
  * A plan is made before any file or port is opened, and every function here throws BAD_OPTIONS. A server that first has
  * to find its ensemble gets a *provisional* plan, with a placeholder for the members. Without that, a mistyped option
@@ -100,7 +102,7 @@ export interface JoinPlan extends SearchPlan {
 }
 
 export interface InstancePlan extends SearchPlan {
-  /** The checked options, without any default. */
+  /** The checked options, without any default but the addresses of client ports. */
   readonly checked: FleetOptions;
   readonly fleet: ResolvedFleet;
   readonly backups: ResolvedBackups | undefined;
@@ -114,21 +116,23 @@ const SOLE_MEMBER: FoundOptions = {
 
 /** For `createNode`, whose caller supplies the seams. */
 export function planPortableNode(given: PortableNodeOptions): ResolvedOptions {
-  const checked = checkedCopy(given, NODE_RULES);
+  const checked = withLoopbackPorts(checkedCopy(given, NODE_RULES));
   checkClientSecret(checked, given);
-  return resolveOptions(checked);
+  const resolved = resolveOptions(checked);
+  checkOpenPorts(checked, given);
+  return resolved;
 }
 
 export function planMember(given: EnsembleNodeOptions, platform: Platform): NodePlan {
   const checked = check(given, 'member', platform);
   checkStaticNode(checked);
-  return planNode(checked, 'member', platform);
+  return closed(planNode(checked, 'member', platform), given);
 }
 
 export function planSingleServer(given: SingleServerOptions, platform: Platform): NodePlan {
   const checked = check({ ...given, standalone: true }, 'single', platform);
   checkStaticNode(checked);
-  return planNode({ ...FORMS.single.defaults, ...checked, ...SOLE_MEMBER }, 'single', platform);
+  return closed(planNode({ ...FORMS.single.defaults, ...checked, ...SOLE_MEMBER }, 'single', platform), given);
 }
 
 export function planJoin(given: JoinOptions, platform: Platform): JoinPlan {
@@ -144,7 +148,7 @@ export function planJoin(given: JoinOptions, platform: Platform): JoinPlan {
     id: id ?? MIN_RANDOM_ID,
   };
   const final = (found: FoundOptions): NodePlan => planNode({ ...own, ...found }, 'member', platform);
-  const provisional = final({ id: placeholder.id, servers: [placeholder] });
+  const provisional = closed(final({ id: placeholder.id, servers: [placeholder] }), given);
   return { options: { ...checked, ...provisional.seams }, servers, provisional, final };
 }
 
@@ -152,13 +156,13 @@ export function planInstance(given: FleetOptions, platform: Platform): InstanceP
   const checked = check(given, 'fleet', platform);
   const { discover, name, voters, secret, host, port, replaceAfter, zone, backups, signal, ...own } = checked;
   if (!own.dataDir) throw optionError('dataDir', 'required with discover, to store the id of this instance');
-  const logger = loggerOf(checked.logger);
-  const fleet = resolveFleet(checked, logger);
+  const fleet = resolveFleet(checked, loggerOf(checked.logger));
   const options = withFleetDefaults(own, hasThread(own));
   const final = (found: FoundOptions): NodePlan => planNode({ ...options, ...found }, 'fleet', platform);
   const provisional = final(SOLE_MEMBER);
   checkOtherPorts(checked, fleet);
-  checkClientAccess(checked, fleet);
+  checkFleetSecret(checked, fleet);
+  checkOpenPorts(checked, given, instancePorts(checked, fleet));
   return { checked, fleet, backups: backups && resolveBackups(backups, checked), provisional, final };
 }
 
@@ -166,7 +170,9 @@ export function planInstance(given: FleetOptions, platform: Platform): InstanceP
 export function planReplicaThread(given: EnsembleNodeOptions, form: Form, platform: Platform): NodePlan {
   const options = checkedCopy<AnyOptions>(given, ENSEMBLE_NODE_RULES) as EnsembleNodeOptions;
   checkSeamOptions(options);
-  return planNode(withThreadDefaults(platform.withAbsolutePaths(options)), form, platform);
+  // The application's thread has already warned of open ports.
+  const own = withLoopbackPorts({ ...platform.withAbsolutePaths(options), insecure: Boolean(options.insecure) });
+  return closed(planNode(withThreadDefaults(own), form, platform), given);
 }
 
 /** Steps 1 and 2. Returns a copy without the options that are undefined. */
@@ -175,7 +181,7 @@ function check<T extends AnyOptions>(given: T, way: WayToStart, platform: Platfo
   checkWayToStart(given, way);
   checkSeamOptions(options);
   checkClientSecret(options, given);
-  return platform.withAbsolutePaths(options as T);
+  return withLoopbackPorts(platform.withAbsolutePaths(options as T));
 }
 
 /** Adds the seams, and runs step 4. */
@@ -188,10 +194,24 @@ function planNode(options: EnsembleNodeOptions, form: Form, platform: Platform):
   const admin = options.admin && resolveAdmin(options.admin);
   const prometheus = options.prometheus && resolvePrometheus(options.prometheus);
   const resolved = resolveOptions({ ...local, ...seams }, form, platform.memory());
-  const namesOwnPorts = form === 'member' && !resolved.standalone && !options.transport && !thread?.module;
+  const plan = { options, seams, thread, admin, prometheus, resolved };
   // Without a `releaseTimeout`, a member serves and logs that one of its HTTP ports is unavailable.
-  if (resolved.releaseTimeout > 0) checkDistinctPorts(local, namesOwnPorts ? resolved.self : undefined);
-  return { options, seams, thread, admin, prometheus, resolved };
+  if (resolved.releaseTimeout > 0) checkDistinctPorts(local, ownPortsOf(plan));
+  return plan;
+}
+
+/** The node's entry in `servers`, if that names the TCP ports which it opens for other servers. */
+const ownPortsOf = ({ options, resolved, thread }: NodePlan): ServerSpec | undefined =>
+  resolved.form === 'member' && !resolved.standalone && !options.transport && !thread?.module
+    ? resolved.self
+    : undefined;
+
+/** Step 5, except for the ports of a fleet. */
+function closed(plan: NodePlan, given: AnyOptions): NodePlan {
+  const { options } = plan;
+  const own = ownPortsOf(plan);
+  checkOpenPorts(options, given, own && memberPorts(options.listenHost ?? own.host, options));
+  return plan;
 }
 
 const hasThread = ({ thread = false }: AnyOptions): boolean => thread !== false;

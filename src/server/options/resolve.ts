@@ -66,6 +66,7 @@ export interface ResolvedOptions extends ReplicaSettings {
   readonly transparentFailover: boolean;
   readonly ensembleId: string | undefined;
   readonly auth: ResolvedAuth;
+  readonly insecure: boolean;
   /** Null: there is no audit log. */
   readonly audit: Audit | null;
   /** By name. */
@@ -148,6 +149,7 @@ export function resolveOptions(
     syncTime: settings.syncLimit * settings.tickTime,
     ensembleId: options.ensembleId,
     auth,
+    insecure: Boolean(options.insecure),
     procedures: resolveProcedures(options.procedures ?? {}),
     // This validates `environment`, which the audit log calls.
     port: resolvePort(options, auth.clientSecrets),

@@ -44,9 +44,9 @@ export const REPLICA_SETTINGS = {
 
   skipAcl: toggle({ default: false, key: 'skipACL' }),
   extendedTypes: toggle({ default: true, key: 'extendedTypesEnabled' }),
-  enforceQuota: toggle({ default: false, key: 'enforceQuota' }),
+  enforceQuota: toggle({ default: true, key: 'enforceQuota' }),
   digest: toggle({ default: false, key: 'digest.enabled' }),
-  procedureReads: oneOf(['all', 'caller']),
+  procedureReads: oneOf(['caller', 'all']),
 } satisfies NodeSettings;
 
 /** The defaults of the settings above that follow from other options. */
@@ -73,7 +73,7 @@ export const FLEET_SETTINGS = {
 
 /** The defaults of the options that are nested, or have a check of their own. */
 export const DEFAULTS = {
-  /** Also the default of `secureClientHost`. */
+  /** Also the default of `secureClientHost`. A port without credentials gets loopback instead (`open-ports.ts`). */
   clientHost: '::',
   fourLetterWords: ['srvr'],
   fleet: { name: 'default', port: 2880 },

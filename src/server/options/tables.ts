@@ -155,6 +155,7 @@ export const NODE_RULES = {
   superUsers: orNull(listOf(fields<Id>({ scheme: checkedWithRange, id: checkedWithRange }))),
   enforceAuthSchemes: orNull(listOf(checkedWithRange)),
   clientSecret: secrets,
+  insecure: typed("true, false or 'warn'", (value) => typeof value === 'boolean' || value === 'warn'),
   authProviders: orNull(record),
   audit: checkedWithRange,
   procedures: orNull(record),

@@ -42,6 +42,10 @@ export interface ResolvedThread extends SendableOptions {
 /** The URL of a module, or undefined if `address` is neither a URL nor an absolute path. */
 export type UrlOf = (address: string) => string | undefined;
 
+/** Whether a module completes the options, which only the replica's thread then knows in full. */
+export const hasModule = ({ thread }: Pick<EnsembleNodeOptions, 'thread'>): boolean =>
+  typeof thread === 'object' && thread?.module !== undefined;
+
 /** Throws BAD_OPTIONS for options that cannot be passed to the thread. */
 export function resolveThread(options: EnsembleNodeOptions, form: Form, urlOf: UrlOf): ResolvedThread {
   const { thread, logger, audit = false } = options;
@@ -93,13 +97,13 @@ export function withoutModuleParts<T extends Partial<EnsembleNodeOptions>>(optio
  * Splits the options of a node into those that can be sent to a thread and those that its module must export. Throws
  * BAD_OPTIONS if some must be exported and there is no module.
  */
-function sendableOptions(options: object, hasModule: boolean): SendableOptions {
+function sendableOptions(options: object, canExport: boolean): SendableOptions {
   const sent: Record<string, unknown> = {};
   const exported: string[] = [];
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || APPLICATION_SIDE.has(name)) continue;
     if (!WITH_METHODS.has(name) && isSendable(value)) sent[name] = value;
-    else if (hasModule) exported.push(name);
+    else if (canExport) exported.push(name);
     else throw optionError(name, notSendable(name));
   }
   return { options: sent, exported };

@@ -80,7 +80,7 @@ export class TransportManager {
       self: this.#listenAddress,
       servers,
       acceptsOthers: this.#ensemble.learnsFromVotes,
-      ...(routing && { logins: routing.logins, secure: routing.secure }),
+      ...(routing ? { logins: routing.logins, secure: routing.secure } : { isClosed: !this.#options.insecure }),
       clock,
       logger,
       election,

@@ -6,6 +6,7 @@ import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../../src/index.ts';
 import { IDENTITY_FILE } from '../../../src/io/storage/layout.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { networkNamespace } from '../../support/namespace.ts';
 import { some } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { RollingFleet } from '../../unit/operations/fleet/rolling-fleet.ts';
@@ -167,16 +168,22 @@ describe.concurrent('a fleet of processes under load', () => {
     });
   });
 
-  test('rotates its secret', () =>
-    RollingFleet.run(CURRENT, {}, async (fleet) => {
+  // The steps of the changelog and of docs/operations/security.md#rotate-the-secret.
+  test('upgrades beyond loopback without a name and a secret, and then rotates to a secret', async () => {
+    const steps = async (fleet: RollingFleet): Promise<void> => {
+      const name = 'default';
+      await fleet.roll(CURRENT, { name, insecure: true });
       // The name is the secret of a fleet without one, so both rotations take the same steps.
-      for (const [old, next] of some([[RollingFleet.NAME, OLD]], [[OLD, NEW]])) {
-        await fleet.roll(CURRENT, { secret: [old, next] });
+      for (const [old, next] of some([[name, OLD]], [[OLD, NEW]])) {
+        const during = { name, insecure: old === name };
+        await fleet.roll(CURRENT, { ...during, secret: [old, next] });
         await fleet.logged('every instance accepts all secrets of this instance');
-        await fleet.roll(CURRENT, { secret: [next, old] });
+        await fleet.roll(CURRENT, { ...during, secret: [next, old] });
         await fleet.logged('every instance uses the first secret');
-        await fleet.roll(CURRENT, { secret: [next] });
-        await fleet.refuses(CURRENT, { secret: old }, 'different name or secret');
+        await fleet.roll(CURRENT, { name, secret: next });
+        await fleet.refuses(CURRENT, { ...during, secret: old }, 'different name or secret');
       }
-    }));
+    };
+    await RollingFleet.run(RELEASED, { name: undefined }, steps, await networkNamespace());
+  });
 });

@@ -109,7 +109,9 @@ test.each([false, true])('a test ensemble prints only the faults of the applicat
 test('a fleet that stops as a whole does not warn of its disks', async () => {
   const ports = await freePortRanges(3, 3);
   const discover = ports.map((port) => `127.0.0.1:${port}`);
-  const nodes = await Promise.all(ports.map((port) => start({ discover, port, dataDir: join(root, `${port}`) })));
+  const nodes = await Promise.all(
+    ports.map((port) => start({ name: 'shop', discover, port, dataDir: join(root, `${port}`) })),
+  );
   await eventually('a healthy fleet', () => nodes.every((node) => node.metrics().failuresTolerated === 1));
   await Promise.all(nodes.map((node) => node.shutdown()));
   expect(printed.join()).not.toContain('whole fleet');
@@ -141,24 +143,9 @@ test('a shutdown that abandons a job causes one', async () => {
   expect(printed.filter((line) => line.includes('timed out while waiting for jobs'))).toHaveLength(1);
 });
 
-test('an unset clientSecret causes one if a port is open', async () => {
-  const [clientPort] = await freePorts(1);
-  const member = {
-    id: 1,
-    servers: [{ id: 1, host: 'memory', quorumPort: 1, electionPort: 2 }],
-    dataDir: root,
-    clientPort,
-  };
-  createEnsembleNode(member);
-  createEnsembleNode({ ...member, clientHost: '127.0.0.1', clientSecret: undefined });
-  expect(warnings()).toEqual([]);
-  createEnsembleNode({ ...member, clientSecret: undefined });
-  expect(warnings()).toEqual([expect.stringContaining('option clientSecret is undefined')]);
-});
-
 test("a fleet warns of the application's reconfiguration", async () => {
   const [port] = await freePortRanges(1, 3);
-  const node = await start({ discover: `127.0.0.1:${port}`, voters: 1, zone: '' });
+  const node = await start({ name: 'shop', discover: `127.0.0.1:${port}`, voters: 1, zone: '' });
   await node.reconfigure({ remove: [node.id] }).catch(() => {});
   expect(warnings()).toEqual([expect.stringContaining('undoes reconfigure()')]);
 });

@@ -19,6 +19,7 @@ const FORMS = {
   single: async () => ({}),
   member: async (port: number) => ({ id: 1, servers: [{ id: 1, ...at(port) }] }),
   fleet: async (port: number) => ({
+    name: 'shop',
     discover: `${host}:${port}`,
     voters: 1,
     backups: { to: temporaryDirectory('backups') },

@@ -21,6 +21,7 @@ import { fleetSockets } from '../../../src/operations/fleet/sockets.ts';
 import type { InstanceStatus } from '../../../src/operations/fleet/status.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { waitReason } from '../../support/wait-reason.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 import { failureOf } from './client.ts';
@@ -54,14 +55,8 @@ async function start(directory: string | number, options: Omit<FleetOptions, 'da
 }
 
 /** Starts an instance and cancels it when it logs why it waits. */
-async function waitReason(directory: string, options: Omit<FleetOptions, 'dataDir'>): Promise<string> {
-  const ending = new AbortController();
-  const logger = (_level: string, text: string) => text.includes('waiting to start') && ending.abort(text);
-  expect(await failureOf(start(directory, { ...options, logger, signal: ending.signal }))).toMatchObject({
-    code: 'ABORTED',
-  });
-  return ending.signal.reason;
-}
+const reasonOf = (directory: string, options: Omit<FleetOptions, 'dataDir'>) =>
+  waitReason((own) => start(directory, { ...options, ...own }));
 
 test('instances on one machine each take an entry of the list, and restart in another order', async () => {
   const discover = listOf(await slots(4));
@@ -107,7 +102,7 @@ test('an instance with another secret or name neither joins nor bootstraps an en
   const member = await start(0, { discover: listOf([ports[0]]), voters: 1 });
   const reasons = await Promise.all(
     [{ secret: 'other' }, { name: 'other' }].map((wrong, i) =>
-      waitReason(`wrong${i}`, {
+      reasonOf(`wrong${i}`, {
         discover: listOf([ports[0]]),
         host: '127.0.0.1',
         port: ports[i + 1],
@@ -130,18 +125,7 @@ test('a client secret admits a client, which can neither join nor change the mem
   const servers = [...member.members.servers, observer];
   expect(await failureOf(client.reconfigure({ servers }))).toMatchObject({ code: 'NO_AUTH' });
   const own = { name: 'client', discover, host: '127.0.0.1', port: ports[1], secret: clientSecret };
-  expect(await waitReason('client', own)).toContain('authentication failed');
-});
-
-test.each<[Partial<FleetOptions>, number]>([
-  [{}, 1],
-  [{ clientHost: '127.0.0.1' }, 0],
-  [{ clientSecret: '5f0c2b7e91d84a36' }, 0],
-])('a client port with %j causes %i warnings that it is open', async (options, count) => {
-  const [ports, [clientPort]] = [await slots(1), await freePorts(1)];
-  const lines: string[] = [];
-  await start(0, { discover: listOf(ports), voters: 1, clientPort, logger: (_, text) => lines.push(text), ...options });
-  expect(lines.filter((line) => /^anyone who reaches clientPort .* set clientSecret/.test(line))).toHaveLength(count);
+  expect(await reasonOf('client', own)).toContain('authentication failed');
 });
 
 test('a secret does not bypass a wrapper of the sockets', async () => {

@@ -23,7 +23,14 @@ afterEach(async () => {
 
 function start(name: string, slot: number): Promise<EnsembleNode> {
   const discover = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`);
-  const options = { dataDir: join(root, name), discover, host: '127.0.0.1', port: ports[slot], logger: () => {} };
+  const options = {
+    name: 'shop',
+    dataDir: join(root, name),
+    discover,
+    host: '127.0.0.1',
+    port: ports[slot],
+    logger: () => {},
+  };
   const starting = createEnsembleNode({ ...options, signal: abort.signal });
   starting.catch(() => {});
   starts.push(starting);

@@ -17,7 +17,7 @@ const directory = (): string => temporaryDirectory('start');
 /** The options of each way to start. Only `port` to `port + 2` are the node's own. */
 const FORMS = {
   single: () => ({}),
-  fleet: (port: number) => ({ discover: `${host}:${port}`, voters: 1 }),
+  fleet: (port: number) => ({ name: 'default', discover: `${host}:${port}`, voters: 1 }),
   member: (port: number) => ({ id: 1, servers: [{ id: 1, ...at(port) }], releaseTimeout: 60_000 }),
   join: (port: number) => ({ join: `${host}:${port + 3}`, self: at(port), releaseTimeout: 60_000 }),
 };
@@ -135,7 +135,9 @@ test.for([false, true])(
     const alone = await start({ dataDir });
     await alone.session.create('/kept');
     await alone.shutdown();
-    const fleet = await Promise.all(['0', '1', '2'].map((name) => start({ discover, dataDir: join(root, name) })));
+    const fleet = await Promise.all(
+      ['0', '1', '2'].map((name) => start({ name: 'default', discover, dataDir: join(root, name) })),
+    );
     await Promise.all(fleet.map((node) => node.stop()));
 
     await expect(start({ dataDir, thread })).rejects.toMatchObject({

@@ -15,7 +15,7 @@ async function start(options: object) {
 
 const FORMS: Record<string, (port: number) => object> = {
   single: () => ({}),
-  discover: (port) => ({ discover: `127.0.0.1:${port}`, voters: 1 }),
+  discover: (port) => ({ name: 'shop', discover: `127.0.0.1:${port}`, voters: 1 }),
   servers: member,
   async join(port) {
     await start(member(port));

@@ -46,6 +46,7 @@ async function nodeOn(host: string) {
     id: 1,
     servers: [{ id: 1, host: NAME, quorumPort, electionPort }],
     storage: memoryStorage(),
+    insecure: true,
     listenHost: host,
     electionPortBindRetry: 1,
     clientPort,

@@ -15,7 +15,7 @@ import { PortRig } from '../../unit/server/client-port/rig.ts';
 import { failureOf } from '../ensemble/client.ts';
 import { run } from './run.ts';
 
-/* With `procedureReads: 'caller'` a procedure may do what its caller may do at the client port, and no more. */
+/* By default, a procedure may do what its caller may do at the client port, and no more. */
 
 const READS = ['getData', 'exists', 'getChildren', 'getAcl', 'getAllChildrenNumber'] as const;
 type Read = (typeof READS)[number];
@@ -55,9 +55,7 @@ beforeAll(async () => {
   rig = await PortRig.start({
     voters: 3,
     procedures,
-    procedureReads: 'caller',
     superDigest: digestId('super:pw'),
-    enforceQuota: true,
   });
   root = await open('super');
   for (const perms of PERMS) {

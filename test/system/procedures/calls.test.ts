@@ -37,7 +37,7 @@ const procedures: Record<string, Procedure> = {
 let rig: PortRig;
 let seats: Record<string, () => Promise<Session>>;
 beforeAll(async () => {
-  rig = await PortRig.start({ voters: 3, observers: 1, tickTime: 200, procedures });
+  rig = await PortRig.start({ voters: 3, observers: 1, tickTime: 200, procedures, procedureReads: 'all' });
   const { leader, others } = await rig.roles();
   const observer = others.at(-1)!;
   seats = {
@@ -132,7 +132,7 @@ describe.each(SEATS)('a session %s', (seat) => {
     expect(results[2]).toMatchObject({ path: `${path}/s-0000000000` });
   });
 
-  test('it can read everything that node.tree shows', async () => {
+  test('with procedureReads: all, it can read everything that node.tree shows', async () => {
     const at = `${base}/look`;
     await session.call('run', [
       { type: 'create', path: at, data: 'top', acl: [{ perms: 31, scheme: 'digest', id: 'nobody:x' }] },

@@ -54,6 +54,7 @@ describe.runIf(process.platform !== 'win32')('modes', () => {
   test('a fleet keeps its files private', async () => {
     const [port] = await freePorts(3);
     const node = await createEnsembleNode({
+      name: 'shop',
       discover: `127.0.0.1:${port}`,
       voters: 1,
       dataDir: at('p/data'),

@@ -20,7 +20,7 @@ for (const i of [0, 1, 2]) {
 }
 
 async function start(i: number): Promise<EnsembleNode> {
-  const options = { dataDir: `${root}/${i}/data`, discover, host: '127.0.0.1', port: ports[i] };
+  const options = { name: 'shop', dataDir: `${root}/${i}/data`, discover, host: '127.0.0.1', port: ports[i] };
   const node = await createEnsembleNode({ ...options, thread: threads.includes(String(i)) });
   node.on('fatal', (error) => {
     console.error(`instance ${i}:`, error);

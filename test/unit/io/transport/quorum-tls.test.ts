@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { type Logger, type QuorumSecurity, type QuorumTlsOptions, tcpTransport } from '../../../../src/index.ts';
 import type { LinkLog, Station } from '../../../../src/testing/conformance/transport/kit.ts';
 import { ack, vote } from '../../../../src/testing/conformance/transport/samples.ts';
@@ -116,14 +116,6 @@ test('servers can trust an intermediate CA or single certificates, and names are
   const [issued, pinned, other] = identities.map((own) => ({ quorumTls: { ...own, ca } }));
   expect([await reaches(await pair(issued, pinned)), await reaches(await pair(pinned, issued))]).toEqual([true, true]);
   expect([await reaches(await pair(other, pinned)), await reaches(await pair(pinned, other))]).toEqual([false, false]);
-});
-
-test('a server that would dial with the public CAs warns', () => {
-  const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
-  tcpTransport({ quorumTls: { ...good, clientAuth: 'none' } });
-  tcpTransport({ quorumTls: { ...good, clientAuth: 'none', ca: undefined } });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('public CAs')]]);
-  warn.mockRestore();
 });
 
 test('a server can connect with a certificate for the host of any member', async () => {

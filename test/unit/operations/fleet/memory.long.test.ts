@@ -38,7 +38,14 @@ async function fleetOf(size: number, options: object = {}) {
   });
   const discover = ports.map((port) => `127.0.0.1:${port}`);
   const start = (i: number, heap: number): Producer => {
-    const own = { discover, voters: size, host: '127.0.0.1', port: ports[i], dataDir: join(root, `${i}`) };
+    const own = {
+      name: 'shop',
+      discover,
+      voters: size,
+      host: '127.0.0.1',
+      port: ports[i],
+      dataDir: join(root, `${i}`),
+    };
     const command = [process.execPath, `--max-old-space-size=${heap}`, program];
     all.push(new InstanceProcess(command, { ...own, leaderTimeout: 5000, ...options }));
     return all.at(-1)!;

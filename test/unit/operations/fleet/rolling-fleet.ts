@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { bundle } from '../../../support/bundle.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
+import { LOOPBACK, type Network } from '../../../support/namespace.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { healthy, INSTANCE_PROGRAM, InstanceProcess, Ledger } from './instance-process.ts';
 
@@ -17,7 +18,6 @@ const program = fileURLToPath(await bundle(INSTANCE_PROGRAM));
 
 /** Three processes that each write through `node.session` for as long as they run. No write may fail or be lost. */
 export class RollingFleet {
-  static readonly NAME = 'shop';
   readonly #folder = temporaryDirectory('rolling');
   /** The last one is for an instance that must be refused. */
   readonly #ports: readonly number[];
@@ -27,14 +27,21 @@ export class RollingFleet {
   /** Each stops the writes of an instance, and waits for the last one. */
   readonly #writers: (() => Promise<void>)[] = [];
   readonly #failures: unknown[] = [];
+  readonly #network: Network;
 
-  private constructor(ports: readonly number[]) {
+  private constructor(ports: readonly number[], network: Network) {
     this.#ports = ports;
+    this.#network = network;
   }
 
   /** `library` is the URL of a build. */
-  static async run(library: string, options: object, steps: (fleet: RollingFleet) => Promise<void>): Promise<void> {
-    const fleet = new RollingFleet(await freePortRanges(SIZE + 1, 3));
+  static async run(
+    library: string,
+    options: object,
+    steps: (fleet: RollingFleet) => Promise<void>,
+    network = LOOPBACK,
+  ): Promise<void> {
+    const fleet = new RollingFleet(await freePortRanges(SIZE + 1, 3), network);
     try {
       await fleet.#run(library, options, steps);
     } catch (error) {
@@ -85,10 +92,11 @@ export class RollingFleet {
   }
 
   #start(i: number, library: string, options: object): InstanceProcess {
-    const discover = this.#ports.slice(0, SIZE).map((port) => `127.0.0.1:${port}`);
-    const own = { host: '127.0.0.1', port: this.#ports[i], dataDir: join(this.#folder, `${i}`) };
-    const instance = new InstanceProcess([process.execPath, program, library], {
-      name: RollingFleet.NAME,
+    const { address, prefix } = this.#network;
+    const discover = this.#ports.slice(0, SIZE).map((port) => `${address}:${port}`);
+    const own = { host: address, port: this.#ports[i], dataDir: join(this.#folder, `${i}`) };
+    const instance = new InstanceProcess([...prefix, process.execPath, program, library], {
+      name: 'shop',
       discover,
       ...own,
       ...options,

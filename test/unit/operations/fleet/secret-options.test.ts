@@ -16,7 +16,7 @@ test.each([
   ['hunter2', 'has fewer than 16 characters'],
   ['hunter2          \n', 'has fewer than 16 characters'],
   ['please-change-me-in-production', 'looks like a placeholder'],
-  ['my-very-long-secret-value', 'looks like a placeholder'],
+  ['my-very-long-secret-value', 'has a common word and no random part'],
   ['$(openssl rand -hex 32)', 'looks like a placeholder'],
   ['$FLEET_SHARED_KEY_PROD', 'looks like a placeholder'],
   ['{{ .Values.fleet.key }}', 'looks like a placeholder'],
@@ -36,19 +36,6 @@ test('generated secrets cause no warning', () => {
     () => `secret-${randomBytes(16).toString('hex')}`,
   ];
   for (const generate of generators) expect(resolve({ secret: generate() }).warnings).toEqual([]);
-});
-
-test.each<[object, boolean]>([
-  [{}, false],
-  [{ listenHost: '::1' }, false],
-  [{ listenHost: '::' }, true],
-  [{ discover: 'app' }, true],
-  [{ discover: 'app', host: '10.0.0.1', listenHost: '127.0.0.1' }, true],
-])('without a secret, %j warns: %s', (settings, warns) => {
-  expect(resolve(settings)).toMatchObject({
-    secrets: ['shop-of-the-company'],
-    warnings: warns ? [expect.stringMatching(/^option secret is not set.*openssl rand/)] : [],
-  });
 });
 
 test('a list drops repeated and unset entries, and names a weak one by its position', () => {

@@ -42,6 +42,8 @@ describe('a file without server lines', () => {
       tickTime: 3000,
       digest: true,
       extendedTypes: false,
+      enforceQuota: false,
+      insecure: 'warn',
     });
     expect([warnings, autocreate]).toEqual([[], true]);
     expect(createEnsembleNode(options satisfies EnsembleNodeOptions).id).toBe(1);

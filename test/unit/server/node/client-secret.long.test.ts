@@ -7,7 +7,6 @@ import {
   type EnsembleNodeOptions,
   memoryStorage,
 } from '../../../../src/index.ts';
-import { openClientPorts } from '../../../../src/server/options/open-ports.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 
 const clientSecret = '7c1f09be52a4d8e6613b';
@@ -82,22 +81,4 @@ test.each<[Partial<EnsembleNodeOptions>, string]>([
   [{ sockets: { connect: vi.fn(), listen: vi.fn(), lookup: vi.fn() } }, 'option sockets: a secret needs'],
 ])('%j is invalid', (options, message) => {
   expect(() => create(options)).toThrow(message);
-});
-
-const admin = { port: 3, host: '::' };
-
-test.each<[Partial<EnsembleNodeOptions>, string[]]>([
-  [{}, []],
-  [{ clientPort: 1, admin: { port: 3 } }, ['clientPort']],
-  [{ clientPort: 1, clientHost: '127.0.0.1', admin }, ['admin.port']],
-  [{ clientPort: 1, admin, clientSecret }, []],
-  [{ clientPort: 1, enforceAuthSchemes: ['sasl'] }, []],
-  [{ clientPort: 1, enforceAuthSchemes: ['sasl', 'digest'] }, ['clientPort']],
-  [{ secureClientPort: 2, clientTls: {}, admin }, []],
-  [{ secureClientPort: 2, clientTls: () => ({ clientAuth: 'want' }) }, ['secureClientPort']],
-  [{ admin: { ...admin, tls: {} } }, ['admin.port']],
-  [{ admin: { ...admin, tls: { ca: 'ca' } } }, []],
-  [{ admin: { ...admin, tls: { ca: 'ca' }, portUnification: true } }, ['admin.port']],
-])('%j leaves open: %j', (options, names) => {
-  expect(openClientPorts(options)).toEqual(names);
 });

@@ -145,7 +145,12 @@ describe('a storage', () => {
   });
 
   test('can be null in a fleet', async () => {
-    const options = { discover: '127.0.0.1', dataDir: temporaryDirectory('seams'), signal: AbortSignal.abort() };
+    const options = {
+      name: 'shop',
+      discover: '127.0.0.1',
+      dataDir: temporaryDirectory('seams'),
+      signal: AbortSignal.abort(),
+    };
     await expect(createEnsembleNode({ ...options, storage: null as never })).rejects.toMatchObject({ code: 'ABORTED' });
   });
 });

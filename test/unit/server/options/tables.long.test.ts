@@ -68,7 +68,7 @@ const CALLS = {
   join: (more: Options) =>
     unlessAborted(createEnsembleNode({ join: '127.0.0.1:3', self, dataDir: folder, signal, ...more })),
   fleet: (more: Options) =>
-    unlessAborted(createEnsembleNode({ discover: '127.0.0.1', dataDir: folder, signal, ...more })),
+    unlessAborted(createEnsembleNode({ name: 'shop', discover: '127.0.0.1', dataDir: folder, signal, ...more })),
   createNode: (more: Options) =>
     createNode({ id: 1, servers: [server], transport, storage: memoryStorage(), clock, random, ...more }),
   connect: (more: Options) => unlessAborted(connect('127.0.0.1:3', { signal, ...more })),
@@ -398,7 +398,7 @@ describe('undefined', () => {
     createEnsembleNode: ['id', 'servers', 'dataDir'],
     thread: ['id', 'servers', 'dataDir'],
     join: ['join', 'self', 'dataDir', 'signal'],
-    fleet: ['discover', 'dataDir', 'signal'],
+    fleet: ['name', 'discover', 'dataDir', 'signal'],
     createNode: ['id', 'servers', 'transport', 'storage', 'clock', 'random'],
     fileStorage: ['dataDir'],
   };
