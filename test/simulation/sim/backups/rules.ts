@@ -15,6 +15,9 @@ const CALL_TIMEOUT = 20_000;
 /** For how long founders watch a store in which no heartbeat names a longer period, in ms. */
 const MIN_PATIENCE = 9000;
 
+/** The entry of a proposer precedes its ensemble, so it is no sign of life. */
+const isOfFounder = (name: string): boolean => name.startsWith('founder.');
+
 interface Entry {
   readonly name: string;
   readonly owner: Owner;
@@ -114,9 +117,10 @@ export class BackupRules implements StoreObserver {
     if (old && old.owner !== owner) this.#fail('LastBackupStays', `${owner} changes ${name} of ${old.owner}`);
     if (bytes === undefined) this.entries.delete(name);
     else this.record(change, by);
-    if (bytes && owner === 'production') {
+    if (bytes && owner === 'production' && !isOfFounder(name)) {
       const { shownAt } = this.entries.get(name)!;
-      this.#signs.push(shownAt);
+      // Founders take the time of a backup from its name, and have to read that of a heartbeat.
+      this.#signs.push(name.startsWith('backup.') ? change.listedAt : shownAt);
       if (name.startsWith('alive.')) this.#heartbeatAt = Math.min(this.#heartbeatAt, shownAt);
     }
     if (old?.marks === undefined) return;
@@ -135,7 +139,8 @@ export class BackupRules implements StoreObserver {
   moveAway(name: string): void {
     this.count('entries that an operator has moved away');
     this.entries.delete(name);
-    if (![...this.entries.values()].some(({ owner }) => owner === 'production')) this.#signs.length = 0;
+    if (![...this.entries.values()].some((entry) => entry.owner === 'production' && !isOfFounder(entry.name)))
+      this.#signs.length = 0;
   }
 
   /** The intact backups of a fleet, newest first. */
