@@ -38,6 +38,11 @@ export interface IdAllocatorOptions {
   readonly clock?: Clock | undefined;
 }
 
+/** The last reserved id, or what takes its place after a restore. */
+interface LastId extends Reading<number> {
+  readonly isRaised?: boolean;
+}
+
 /** Reserved ids that have not been allocated yet. */
 interface Block {
   next: number;
@@ -74,7 +79,7 @@ export class IdAllocator {
     this.#znode = new ValueZnode(path, codec, 0, clock);
     this.#size = block;
     this.#subject = { clock, source, path };
-    const planner: Planner<WriteCall, Reading<number>> = {
+    const planner: Planner<WriteCall, LastId> = {
       path: this.#znode.path,
       clock: this.#znode.clock,
       markers: this.#znode.markers,
@@ -131,7 +136,7 @@ export class IdAllocator {
   }
 
   /** Creates the znode unless it was lost. */
-  async #read(session: Session): Promise<Reading<number>> {
+  async #read(session: Session): Promise<LastId> {
     const { lastRestore = () => ZXID_NONE } = internalsOf(session);
     const restore = await retried(session, undefined, async () => lastRestore());
     // The backup might be older than the znode.
@@ -144,19 +149,21 @@ export class IdAllocator {
   }
 
   /** Raises a value that the last restore might have rolled back. An allocator creates a missing znode with 0. */
-  #pastRestore(found: Reading<number>): Reading<number> {
+  #pastRestore(found: Reading<number>): LastId {
     const isSetSince = found.value !== 0 && compareZxid(found.zxid, this.#lastRestore) > 0;
     if (this.#lastRestore.isZero() || isSetSince) return found;
     const value = Math.floor(this.#znode.clock.wall()) * IDS_PER_MS;
-    if (value > found.value && orUndefined(() => this.#znode.encode(value)) !== undefined) return { ...found, value };
+    if (value > found.value && orUndefined(() => this.#znode.encode(value)) !== undefined)
+      return { ...found, value, isRaised: true };
     throw this.#mayRepeat(`the ensemble was restored, and its value ${found.value} cannot jump to ${value}`);
   }
 
-  #plan(calls: readonly WriteCall[], found: Reading<number>): Plan<WriteCall> {
+  #plan(calls: readonly WriteCall[], found: LastId): Plan<WriteCall> {
     calls[0].answer = { value: found };
     if (this.#lossIn(found) !== undefined) return { calls, operations: [] };
     this.#czxid = found.czxid;
-    this.#highest = found.value;
+    // A raised value is not reserved yet, and another process might win with a lower one.
+    if (!found.isRaised) this.#highest = found.value;
     const data = this.#znode.encode(found.value + this.#size);
     return {
       calls,

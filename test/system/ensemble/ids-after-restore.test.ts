@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { backup, connect, createEnsembleNode, restore } from '../../../src/index.ts';
+import { backup, connect, createEnsembleNode, restore, systemClock } from '../../../src/index.ts';
 import { IdAllocator, int } from '../../../src/recipes/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { THREAD_FIRST } from '../../support/thorough.ts';
@@ -43,6 +43,15 @@ test.each(THREAD_FIRST)('ids increase through two restores of one backup (thread
     last = await both(server);
     expect(last, 'only the first reservation jumps').toEqual(first.map((id) => id + 10));
   }
+});
+
+test('allocators whose clocks differ can jump at the same time', async () => {
+  const { restored } = await backedUp((session) => draw(session, '/ids'));
+  const node = await restored();
+  const sessions = await Promise.all([0, 1, 2].map(() => node.openSession()));
+  const clockAt = (ahead: number) => ({ ...systemClock(), wall: () => Date.now() + ahead });
+  const ids = await Promise.all(sessions.map((session, i) => draw(session, '/ids', { clock: clockAt(60_000 * i) })));
+  expect(new Set(ids).size).toBe(3);
 });
 
 test('a network session with a chroot sees the restore too', async () => {
