@@ -27,6 +27,7 @@ import { LongMap } from '../base/util/long-map.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
 import type { Creation } from './budget/bookkeeping.ts';
+import { isNeededToFree } from './budget/bookkeeping.ts';
 import { listOf } from './closed-paths.ts';
 import { GrowthLimit } from './growth-limit.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
@@ -35,7 +36,7 @@ import { PendingTree } from './pending-tree.ts';
 import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, PreparedTxn } from './prepared-txn.ts';
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
 import type { ProcedureRunner, Write } from './procedure-runner.ts';
-import { ProposedUsage } from './proposed-usage.ts';
+import { ProposedUsage, QUOTA_SLACK } from './proposed-usage.ts';
 import { type SectionRefusal, SKIPPED, sectionsOf, VERDICT_BYTES, verdictOf } from './sections.ts';
 import {
   AVERSION,
@@ -298,6 +299,14 @@ export class Preparer {
     return false;
   }
 
+  /** Without some slack for its bookkeeping, a map or a queue that has filled its quota could never shrink. */
+  #isOverQuota(path: string, data: Octets | null, bytes: number, count: number): boolean {
+    if (!this.#usage?.exceeded(path, bytes, count)) return false;
+    return (
+      !isNeededToFree(path, data, this.#session, this.#out) || this.#usage.exceeded(path, bytes, count, QUOTA_SLACK)
+    );
+  }
+
   /** Whether a request of one operation exceeds the memory budget. A multi is judged by {@link #endParts}. */
   #isOverBudget(): boolean {
     return !this.#isInMulti && this.#limit?.admit(this.#session) === false;
@@ -311,7 +320,7 @@ export class Preparer {
     if (change === null) return null;
     // Only quotas need the old data, which is rarely in the processor's cache.
     const more = this.#usage ? (data?.length ?? 0) - (change.data?.length ?? 0) : 0;
-    if (this.#usage?.exceeded(change.path, more, 0)) return this.#fail(Err.quotaExceeded);
+    if (this.#isOverQuota(change.path, data, more, 0)) return this.#fail(Err.quotaExceeded);
     if (!this.#versionOk(change.words[VERSION], record.version)) return null;
     this.#limit?.dataSet(change, data);
     if (this.#isOverBudget()) return this.#fail(Err.quotaExceeded);
@@ -343,7 +352,7 @@ export class Preparer {
     if (depthProblem(path) !== null) return this.#fail(Err.badArguments);
     if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session)
       return this.#fail(Err.noChildrenForEphemerals);
-    if (this.#usage?.exceeded(path, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);
+    if (this.#isOverQuota(path, data, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);
     const ephemeral =
       (type === Op.create || type === Op.create2) &&
       (flags === CreateFlag.ephemeral || flags === CreateFlag.ephemeralSequential);

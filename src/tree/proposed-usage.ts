@@ -5,8 +5,14 @@ import { getOrAdd } from '../base/util/get-or-add.ts';
 import { QUOTA_ROOT, type QuotaUse } from './quota.ts';
 import type { ZnodeTree } from './tree.ts';
 
+type Amounts = Pick<QuotaUse, 'count' | 'bytes'>;
+
+const NOTHING: Amounts = { count: 0, bytes: 0 };
+/** By how much the bookkeeping of recipes can exceed a hard quota. Any client can use its names, so it is bounded. */
+export const QUOTA_SLACK: Amounts = { count: 1000, bytes: 65_536 };
+
 /** What the transaction `zxid` adds at an inner path; negative for what it frees. */
-interface UsageDelta extends Pick<QuotaUse, 'count' | 'bytes'> {
+interface UsageDelta extends Amounts {
   readonly zxid: Long;
   readonly path: string;
 }
@@ -30,13 +36,14 @@ export class ProposedUsage {
     this.#tree = tree;
   }
 
-  /** Whether `bytes` and `count` more at `path` would exceed a hard limit. */
-  exceeded(path: string, bytes: number, count: number): boolean {
+  /** Whether `bytes` and `count` more at `path` would exceed a hard limit by more than `slack`. */
+  exceeded(path: string, bytes: number, count: number, slack: Amounts = NOTHING): boolean {
     const { quotas } = this.#tree;
     const on = quotas.covering(path);
     if (on === null) return false;
     this.applied();
-    return quotas.exceeded(path, bytes, count, this.#sums.get(on));
+    const sum = this.#sums.get(on) ?? NOTHING;
+    return quotas.exceeded(path, bytes, count, { count: sum.count - slack.count, bytes: sum.bytes - slack.bytes });
   }
 
   add(zxid: Long, path: string, bytes: number, count: number): void {

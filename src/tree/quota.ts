@@ -121,7 +121,7 @@ export class Quotas {
    * Whether `bytes` and `count` more under `path` would exceed a hard limit (-125). Soft limits never reject.
    * `proposed` is the usage that the quota's stats do not show yet.
    */
-  exceeded(path: string, bytes: number, count: number, proposed?: Pick<QuotaUse, 'count' | 'bytes'>): boolean {
+  exceeded(path: string, bytes: number, count: number, proposed: Pick<QuotaUse, 'count' | 'bytes'>): boolean {
     const on = this.covering(path);
     if (on === null) return false;
     const limits = parseFields(this.table.data(this.table.find(QUOTA_ROOT + on + LIMITS)));
@@ -129,10 +129,7 @@ export class Quotas {
     const breaks = (limit: string, name: 'count' | 'bytes', more: number): boolean => {
       const hardLimit = limits.get(limit) ?? -1;
       return (
-        more !== 0 &&
-        hardLimit > -1 &&
-        used.size > 0 &&
-        (used.get(name) ?? -1) + (proposed?.[name] ?? 0) + more > hardLimit
+        more !== 0 && hardLimit > -1 && used.size > 0 && (used.get(name) ?? -1) + proposed[name] + more > hardLimit
       );
     };
     return breaks('countHardLimit', 'count', count) || breaks('byteHardLimit', 'bytes', bytes);

@@ -47,6 +47,10 @@ const RECORD: Right = { account: 'other', margin: 5 };
 /** Parents are created empty, or with a limit or a counter. */
 const isBlank = (data: Octets | null): boolean => data === null || (data.length <= 20 && /^\d*$/.test(data));
 
+/** Whether a map or a queue needs this write before it can delete an entry or complete an element. */
+export const isNeededToFree = (path: string, data: Octets | null, session: Long, tree: Paths): boolean =>
+  isMarkerOf(path, session) || claimAt(path) !== undefined || (isBlank(data) && isStructure(path, tree));
+
 export const sumOf = (parts: readonly { readonly bytes: number }[]): number =>
   parts.reduce((sum, { bytes }) => sum + bytes, 0);
 

@@ -1,0 +1,51 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { Queue, SharedMap, text } from 'zab-ensemble/recipes';
+import { createSimulation } from 'zab-ensemble/testing';
+
+/* A recipe that has filled a hard quota can empty itself again. */
+
+const LIMITS = ['countHardLimit=30', 'byteHardLimit=2000'];
+const VALUE = 'x'.repeat(50);
+
+async function withQuota(limit: string) {
+  const sim = createSimulation({ seed: 1, servers: 1 });
+  onTestFinished(() => sim.close());
+  await sim.start();
+  const session = await sim.run(sim.openSession(1));
+  await sim.run(session.create('/app'));
+  await sim.run(session.set('/zookeeper/quota/app/zookeeper_limits', `count=-1,bytes=-1=;${limit}`));
+  await sim.run(session.create('/zookeeper/quota/app/zookeeper_stats', 'count=0,bytes=0'));
+  /** Resolves to the number of writes before the first refusal. */
+  const fill = async (write: (i: number) => Promise<unknown>): Promise<number> => {
+    let count = 0;
+    const loop = async () => {
+      for (; count < 2000; count++) await write(count);
+    };
+    await expect(sim.run(loop())).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' });
+    return count;
+  };
+  return { sim, session, fill };
+}
+
+test.each(LIMITS)('a map at %s deletes its entries', async (limit) => {
+  const { sim, session, fill } = await withQuota(limit);
+  const map = await sim.run(SharedMap.open(session, '/app', { codec: text }));
+  expect(await fill((i) => map.set(`${i}`, VALUE))).toBeLessThanOrEqual(40);
+  for (const key of [...map.keys()]) await sim.run(map.delete(key));
+  expect(map.size).toBe(0);
+});
+
+test.each(LIMITS)('a queue at %s is drained by a worker that starts then', async (limit) => {
+  const { sim, session, fill } = await withQuota(limit);
+  const queue = new Queue(session, '/app', { codec: text });
+  const count = await fill(() => queue.put(VALUE));
+  let done = 0;
+  queue.work(() => void done++).catch(() => {});
+  await sim.until(() => sim.node(1).tree.getChildren('/app/entries')?.length === 0);
+  expect(done).toBe(count);
+});
+
+test('a client that uses the names of the bookkeeping gains only its slack', async () => {
+  const { session, fill } = await withQuota('countHardLimit=30');
+  expect(await fill((i) => session.createPath(`/app/.map/deletions-${i}`))).toBe(1028);
+});
