@@ -45,14 +45,6 @@ export interface BackupSource {
   open(signal: AbortSignal): OpenStore;
 }
 
-/** The instance that would propose a new ensemble. */
-export interface Proposer {
-  readonly id: number;
-  readonly isOwn: boolean;
-  /** Whether it has reported its mark. */
-  readonly hasMarked: boolean;
-}
-
 /** Follows the store of backups while an instance has no ensemble. It must not delay one that can join. */
 export class BackupSearch {
   /** See {@link InstanceState.backup}. */
@@ -68,7 +60,8 @@ export class BackupSearch {
   #markFailure: string | undefined;
   #mayRestore = false;
   #marks: readonly number[] = [];
-  #proposer: Proposer | undefined;
+  #own: number | undefined;
+  readonly #expected = new Set<number>();
 
   constructor(source: BackupSource, clock: Clock, changed: () => void) {
     this.#store = source.open(this.#stopped.signal);
@@ -83,23 +76,26 @@ export class BackupSearch {
     return this.#lookFailure ?? this.#restoreFailure ?? this.#markFailure;
   }
 
-  /** See {@link InstanceState.mark}. */
-  get mark(): number | null | undefined {
+  /** See {@link InstanceState.marks}. */
+  get marks(): readonly number[] | undefined {
     const { restores, isReadOnly } = this.#source;
     // Founders that restore must all see the same backup, which shows as much as a mark.
     if (isReadOnly || this.newest) return undefined;
     // A store that fails stops only a founding that might need a backup.
     if (this.newest === null ? this.obstacle === undefined : !restores && this.#markFailure) return undefined;
-    return this.#marks.find((id) => id === this.#proposer?.id) ?? null;
+    return this.#marks;
   }
 
-  /** Tells the search whose mark to write or to look for. */
-  expect(proposer: Proposer | undefined): void {
-    const due = (one: Proposer | undefined): number | undefined => (one?.isOwn || one?.hasMarked ? one.id : undefined);
-    const isNew = due(proposer) !== undefined && due(proposer) !== due(this.#proposer);
-    this.#proposer = proposer;
-    if (!proposer?.isOwn) this.#markFailure = undefined;
-    if (isNew && this.mark === null) this.#pause.notify();
+  /** `own` is the id of this instance if it is to write its mark. The instances `marked` have written theirs. */
+  expect(own: number | undefined, marked: readonly number[]): void {
+    this.#own = own;
+    if (own === undefined) this.#markFailure = undefined;
+    // Each mark causes one look ahead of the period, so that it does not delay the founding.
+    for (const id of [...marked, own]) {
+      if (id === undefined || this.#expected.has(id) || this.marks?.includes(id) !== false) continue;
+      this.#expected.add(id);
+      this.#pause.notify();
+    }
   }
 
   /** Resolves to false if it has failed, or has done so since the last look. */
@@ -155,11 +151,11 @@ export class BackupSearch {
   }
 
   async #writeMark(): Promise<void> {
-    const proposer = this.#proposer;
-    if (!proposer?.isOwn || this.mark !== null || this.obstacle !== undefined) return;
+    const id = this.#own;
+    if (id === undefined || this.marks?.includes(id) !== false || this.obstacle !== undefined) return;
     try {
-      await this.#store.mark(proposer.id);
-      [this.#marks, this.#markFailure] = [[proposer.id], undefined];
+      await this.#store.mark(id);
+      [this.#marks, this.#markFailure] = [[...this.#marks, id], undefined];
     } catch (error) {
       this.#markFailure = `cannot write to the store of backups, so it might not be the one that has them: ${asError(error).message}. Check the option backups.to and its store`;
     }

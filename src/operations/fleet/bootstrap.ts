@@ -38,7 +38,7 @@ export interface BootstrapView {
   /** See {@link InstanceState}. */
   readonly seed?: string;
   readonly backup?: string | null;
-  readonly mark?: number | null;
+  readonly marks?: readonly number[];
   /** See {@link BackupSearch.obstacle}. */
   readonly storeObstacle?: string;
   /** All instances that it has heard from. */
@@ -198,26 +198,21 @@ function dataObstacle(view: BootstrapView): string | null {
     : `no instance has the data of ensemble ${lost}. ${noDataAdvice(view)}`;
 }
 
-/** The other instance with the lowest id, if that is lower than `id`. It then proposes instead of the instance `id`. */
-export const proposerBefore = (id: number, { peers }: QueryRound): PeerInstance | undefined =>
-  peers.reduce<PeerInstance | undefined>(
-    (lowest, peer) => (peer.status.id < (lowest?.status.id ?? id) ? peer : lowest),
-    undefined,
-  );
+/** Whether this instance would propose an ensemble to others, which then have to see its mark in the store. */
+export function needsMark({ record, round, voters, ensembleId }: BootstrapView): boolean {
+  const isFounder = ({ status }: PeerInstance): boolean => status.id > record.id && status.ensemble === undefined;
+  return ensembleId === undefined && round.peers.length >= Math.max(1, voters - 1) && round.peers.every(isFounder);
+}
 
 /** A store that only one instance sees looks empty after each replacement of that instance. */
-function sharingObstacle({ record, round, mark }: BootstrapView): string | null {
-  const proposer = proposerBefore(record.id, round);
-  const { id, mark: written } = proposer?.status ?? { id: record.id, mark };
-  if (round.peers.length === 0 || written === undefined) return null;
-  const nameOf = (peer?: PeerInstance): string =>
-    peer ? `the instance at ${formatAddress(peer.address)}` : 'this instance';
-  if (written !== id)
-    return `${nameOf(proposer)} has not written to the store of backups yet. If this lasts, check that store`;
-  const misses = (seen: number | null | undefined): boolean => seen !== undefined && seen !== id;
-  const other = proposer ? undefined : round.peers.find(({ status }) => misses(status.mark));
-  if (other === undefined && !misses(mark)) return null;
-  return `${nameOf(other)} does not see what ${nameOf(proposer)} has written to the store of backups. All instances must share that store: mount one volume at backups.to, or use a bucket whose list() returns each name as it was written`;
+function sharingObstacle(view: BootstrapView): string | null {
+  const { record, round, marks } = view;
+  if (marks === undefined || !needsMark(view)) return null;
+  if (!marks.includes(record.id))
+    return 'it has not written to the store of backups yet. If this lasts, check that store';
+  const other = round.peers.find(({ status }) => status.marks?.includes(record.id) === false);
+  if (other === undefined) return null;
+  return `the instance at ${formatAddress(other.address)} has not seen yet what this one has written to the store of backups. If this lasts, they do not share that store: mount one volume at backups.to, or use a bucket whose list() returns each name as it was written`;
 }
 
 /** The ensembles of the other instances, first as their leaders describe them. */

@@ -1,7 +1,7 @@
 import { DataError } from '../../base/model/errors.ts';
 import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { EnsembleInfo } from './ballots.ts';
-import { backupToRestore, ensemblesIn, nextRecord } from './bootstrap.ts';
+import { backupToRestore, ensemblesIn, needsMark, nextRecord } from './bootstrap.ts';
 import type { InstanceClaim } from './claim.ts';
 import type { InstanceParts, Presence } from './presence.ts';
 
@@ -40,6 +40,7 @@ export async function findEnsemble(start: Start): Promise<EnsembleInfo> {
   const { directory, presence } = start;
   if (directory.record.ensemble === undefined) presence.searchBackups();
   while (directory.record.ensemble === undefined) await searchStep(start);
+  presence.backups?.expect(undefined, []);
   const { ensemble } = directory.record;
   await directory.releaseSeed(ensemble.id);
   if (directory.isSeeding && directory.seed?.zxid !== undefined) presence.backups?.foundedFrom(directory.seed.zxid);
@@ -51,7 +52,12 @@ export async function findEnsemble(start: Start): Promise<EnsembleInfo> {
 /** Restores a backup, stores the next record or waits. */
 async function searchStep(start: Start): Promise<void> {
   const { host, directory, presence } = start;
-  const { view } = presence;
+  const { view, backups } = presence;
+  const marked = view.peers.map(({ status }) => status).filter(({ id, marks }) => marks?.includes(id));
+  backups?.expect(
+    needsMark(view) ? view.record.id : undefined,
+    marked.map(({ id }) => id),
+  );
   if (directory.seed !== undefined) refuseTwin(start);
   if (backupToRestore(view) !== undefined) {
     if (!(await restore(start))) await start.next();

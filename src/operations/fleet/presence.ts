@@ -8,14 +8,7 @@ import type { Place } from '../../server/node/guidance.ts';
 import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import { serversIn } from '../../zab/ensemble-config.ts';
 import { BackupSearch } from './backup-search.ts';
-import {
-  type BootstrapView,
-  backupToRestore,
-  hasOtherData,
-  obstacleOf,
-  proposerBefore,
-  seemsLost,
-} from './bootstrap.ts';
+import { type BootstrapView, backupToRestore, hasOtherData, obstacleOf, seemsLost } from './bootstrap.ts';
 import type { InstanceClaim } from './claim.ts';
 import { Discovery } from './discovery.ts';
 import type { InstanceHost } from './instance-host.ts';
@@ -63,7 +56,6 @@ export class Presence {
   #lostAt = Number.NEGATIVE_INFINITY;
   #wasActive = false;
   #isHostChecked = false;
-  #hasMarked = false;
 
   /** @param changed called when another instance, the store or the node has changed */
   constructor(parts: InstanceParts, claim: InstanceClaim, changed: () => void) {
@@ -133,7 +125,7 @@ export class Presence {
       hosts: membership?.isActive === false ? directory.hostNames.of(voterIds(membership.latestMembers)) : undefined,
       encryption: rotation.state,
     };
-    const data = ensemble === undefined && { ...this.#data, mark: this.#mark };
+    const data = ensemble === undefined && { ...this.#data, marks: this.#marks };
     return { ...own, ...data, ...(life.state === 'verifying' && { isTentative: true }), ...membership?.state };
   }
 
@@ -142,7 +134,7 @@ export class Presence {
     const { ownAddress: address, all: peers, round } = this.peers;
     return {
       ...this.#data,
-      mark: this.#mark,
+      marks: this.#marks,
       record: this.#claim.directory.record,
       round,
       storeObstacle: this.#backups?.obstacle,
@@ -171,7 +163,6 @@ export class Presence {
     const isActive = this.member?.membership.isActive === true;
     if (isActive && this.#claim.rotation.isInProgress) this.#followRotation();
     this.#updateHostNames();
-    this.#followProposer();
     this.member?.membership.update();
     if (this.#wasActive && !isActive) this.#lostAt = this.#parts.host.clock.now();
     this.#wasActive = isActive;
@@ -205,23 +196,11 @@ export class Presence {
     return ensemble !== undefined && content === 'seed' && hasNoBackup ? { seed: ensemble.seed } : { backup };
   }
 
-  get #mark(): InstanceState['mark'] {
+  get #marks(): InstanceState['marks'] {
     // An instance that has not begun its search has not seen a mark either.
-    return this.#backups === undefined && this.#parts.host.backups !== undefined ? null : this.#backups?.mark;
-  }
-
-  /** Only a founding needs a mark, so an instance that is about to join an ensemble writes none. */
-  #followProposer(): void {
-    const { id, ensemble } = this.#claim.directory.record;
-    if (this.#backups === undefined) return;
-    const round = ensemble === undefined && this.#parts.host.ensembleId === undefined ? this.peers.round : undefined;
-    if (!round?.peers.length || round.peers.some(({ status }) => status.ensemble !== undefined))
-      return this.#backups.expect(undefined);
-    const other = proposerBefore(id, round)?.status;
-    this.#backups.expect({ id: other?.id ?? id, isOwn: !other, hasMarked: other?.mark === other?.id });
-    const hasMarked = this.#backups.mark === id;
-    if (hasMarked && !this.#hasMarked) this.peers.announce();
-    this.#hasMarked = hasMarked;
+    if (this.#backups === undefined) return this.#parts.host.backups && [];
+    const own = this.#claim.directory.record.id;
+    return this.#backups.marks?.filter((id) => id === own || this.peers.get(id) !== undefined);
   }
 
   /**

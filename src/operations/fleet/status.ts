@@ -84,10 +84,10 @@ export interface InstanceState extends BallotState {
    */
   readonly backup?: string | null;
   /**
-   * Only for an instance that has no ensemble yet and has to show that it shares the store: the id of the proposer if
-   * it has seen that one's mark there, or else null.
+   * Only for an instance that has no ensemble yet and has to show that it shares the store: the ids of the instances
+   * whose marks it has seen there.
    */
-  readonly mark?: number | null;
+  readonly marks?: readonly number[];
   readonly backups?: BackupState;
   readonly encryption?: EncryptionState;
 }
@@ -172,7 +172,7 @@ export const isInstanceStatus = shape({
   hostName: optional(isHost),
   seed: optional(isWord),
   backup: optional((value) => value === null || isWord(value)),
-  mark: optional((value) => value === null || isId(value)),
+  marks: optional(listOf(isId, MAX_INSTANCES + 1)),
   backups: optional(
     shape({
       ledger: isLedger,

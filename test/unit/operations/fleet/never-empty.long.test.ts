@@ -70,7 +70,7 @@ test('a rehearsal waits if there is nothing to restore, and writes nothing', asy
   expect(rig.store.entries.size).toBe(0);
 });
 
-test.each([3, 5])(
+test.each([3, 5, 20])(
   '%i instances beside an empty store start as soon as without one, and leave no mark',
   async (size) => {
     const startTime = async (rig) => {
@@ -114,7 +114,7 @@ test.each([
     useBackups(rig.sim, { to: instance === alone ? new MemoryStore() : rig.store, restore });
     rig.boot(instance);
   }
-  await expectWait(rig, 'All instances must share that store');
+  await expectWait(rig, 'they do not share that store');
   restartWith(rig, { to: rig.store, restore }, [alone]);
   await rig.settle();
 });
