@@ -146,7 +146,10 @@ describe.runIf(HAS_TOOLS)('the shop in production', () => {
   test('is rolled back to a backup while it runs', async () => {
     const project = await newProject();
     const [start] = commandsOf(PRODUCTION).split('\n\n');
-    const [backup, restore] = blocksOf('docs/operations/backups.md', 'sh');
+    // The page also has commands for AWS, which a test must never run.
+    const [backup, restore] = blocksOf('docs/operations/backups.md', 'sh').filter((block) =>
+      block.startsWith('npx zab-ensemble '),
+    );
     project.edit('main.mjs', 'admin: {', 'admin: { restore: true,');
     // The command takes a directory only if it has one backup.
     mkdirSync(join(project.directory, 'automatic'));
