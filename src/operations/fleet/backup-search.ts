@@ -152,6 +152,8 @@ export class BackupSearch {
 
   async #writeMark(): Promise<void> {
     const id = this.#own;
+    // A write can take effect although its call has failed.
+    if (id !== undefined && this.#marks.includes(id)) this.#markFailure = undefined;
     if (id === undefined || this.marks?.includes(id) !== false || this.obstacle !== undefined) return;
     try {
       await this.#store.mark(id);

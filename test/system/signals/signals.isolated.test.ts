@@ -88,11 +88,12 @@ test.runIf(has('promtool'))('a split shows on both sides for as long as it lasts
 });
 
 test.runIf(has('promtool')).each([1, 3])(
-  'a fleet of %i whose store has never worked raises the alert',
+  'a fleet of %i whose store has never taken a backup raises the alert',
   async (voters) => {
     using fleet = new WatchedFleet({ fleet: { voters }, servers: voters });
-    fleet.store.broken.add('write');
+    // Several founders would not start with such a store, and the first backup is due later.
     await fleet.sim.start();
+    fleet.store.broken.add('write');
     await fleet.sim.advance(MINUTE);
     for (const sample of (await fleet.record()).values()) expect(sample).toHaveProperty('backup_age_seconds');
     fleet.hold();
