@@ -319,7 +319,7 @@ export class Preparer {
     const change = this.#findValid(path, Perms.WRITE);
     if (change === null) return null;
     // Only quotas need the old data, which is rarely in the processor's cache.
-    const more = this.#usage ? (data?.length ?? 0) - (change.data?.length ?? 0) : 0;
+    const more = this.#usage?.hasQuotas ? (data?.length ?? 0) - (change.data?.length ?? 0) : 0;
     if (this.#isOverQuota(change.path, data, more, 0)) return this.#fail(Err.quotaExceeded);
     if (!this.#versionOk(change.words[VERSION], record.version)) return null;
     this.#limit?.dataSet(change, data);

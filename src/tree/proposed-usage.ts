@@ -36,6 +36,11 @@ export class ProposedUsage {
     this.#tree = tree;
   }
 
+  /** Whether a quota exists, or might have been proposed. */
+  get hasQuotas(): boolean {
+    return this.#additions.length > 0 || this.#tree.quotas.any;
+  }
+
   /** Whether `bytes` and `count` more at `path` would exceed a hard limit by more than `slack`. */
   exceeded(path: string, bytes: number, count: number, slack: Amounts = NOTHING): boolean {
     const { quotas } = this.#tree;
@@ -48,7 +53,7 @@ export class ProposedUsage {
 
   add(zxid: Long, path: string, bytes: number, count: number): void {
     // A change that precedes the proposal of the first quota is applied before that quota counts its subtree.
-    if (this.#additions.length === 0 && !this.#tree.quotas.any && !path.startsWith(QUOTA_ROOT)) return;
+    if (!this.hasQuotas && !path.startsWith(QUOTA_ROOT)) return;
     const addition = { zxid, path, bytes, count };
     this.#additions.push(addition);
     this.#tentative++;
