@@ -19,7 +19,7 @@ async function withQuota(limit: string) {
   const fill = async (write: (i: number) => Promise<unknown>): Promise<number> => {
     let count = 0;
     const loop = async () => {
-      for (; count < 2000; count++) await write(count);
+      for (; count < 4000; count++) await write(count);
     };
     await expect(sim.run(loop())).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' });
     return count;
@@ -31,7 +31,9 @@ test.each(LIMITS)('a map at %s deletes its entries', async (limit) => {
   const { sim, session, fill } = await withQuota(limit);
   const map = await sim.run(SharedMap.open(session, '/app', { codec: text }));
   expect(await fill((i) => map.set(`${i}`, VALUE))).toBeLessThanOrEqual(40);
-  for (const key of [...map.keys()]) await sim.run(map.delete(key));
+  const [first, ...others] = map.keys();
+  await sim.run(map.delete(first));
+  await sim.run(Promise.all(others.map((key) => map.delete(key))));
   expect(map.size).toBe(0);
 });
 
@@ -43,6 +45,13 @@ test.each(LIMITS)('a queue at %s is drained by a worker that starts then', async
   queue.work(() => void done++).catch(() => {});
   await sim.until(() => sim.node(1).tree.getChildren('/app/entries')?.length === 0);
   expect(done).toBe(count);
+});
+
+test('the data of the bookkeeping has a bounded slack too', async () => {
+  const { sim, session, fill } = await withQuota('byteHardLimit=2000');
+  await sim.run(session.create('/app/data', 'x'.repeat(2000)));
+  const counter = '1'.repeat(20);
+  expect(await fill((i) => session.createPath(`/app/.map/deletions-${i}`, counter))).toBe(Math.floor(65_536 / 20));
 });
 
 test('a client that uses the names of the bookkeeping gains only its slack', async () => {

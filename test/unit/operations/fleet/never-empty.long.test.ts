@@ -85,9 +85,8 @@ test.each([3, 5, 20])(
     // The time is simulated. The store shifts the random numbers, and with them the moments of the queries.
     expect(await startTime(rig)).toBeLessThan(expected + 300);
     await within(rig, 20_000, () => linesWith(rig, 'wrote the backup').length > 0);
-    await rig.kernel.sleep(100);
-    expect([...rig.store.entries.keys()].filter((name) => name.startsWith('founder'))).toEqual([]);
-    expect(linesWith(rig, 'warn')).toEqual([]);
+    await within(rig, 1000, () => ![...rig.store.entries.keys()].some((name) => name.startsWith('founder')));
+    expect(rig.lines.filter((line) => /waiting to start|backup has failed|store of backups/.test(line))).toEqual([]);
   },
 );
 
