@@ -30,6 +30,7 @@ import type { Creation } from './budget/bookkeeping.ts';
 import { isNeededToFree } from './budget/bookkeeping.ts';
 import { listOf } from './closed-paths.ts';
 import { GrowthLimit } from './growth-limit.ts';
+import { Increments } from './increments.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
 import { CONFIG_PATH, depthProblem, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
@@ -37,7 +38,16 @@ import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, Prepar
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
 import type { ProcedureRunner, Write } from './procedure-runner.ts';
 import { ProposedUsage, QUOTA_SLACK } from './proposed-usage.ts';
-import { type SectionRefusal, SKIPPED, sectionsOf, VERDICT_BYTES, verdictOf } from './sections.ts';
+import {
+  INCREMENT,
+  lengthOf,
+  type SectionKind,
+  type SectionRefusal,
+  SKIPPED,
+  sectionsOf,
+  textOfVerdict,
+  VERDICT_BYTES,
+} from './sections.ts';
 import {
   AVERSION,
   CVERSION,
@@ -142,8 +152,8 @@ export class Preparer {
   readonly #sessions = new LongMap<SessionChange>();
   readonly #sessionQueue = new Fifo<SessionChange>();
   #scratch = allocBytes(256);
-  /** How much a request's ACLs can grow. The transaction must fit into a frame, whatever `auth` expands to. */
-  readonly #aclBudget = { bytes: 0 };
+  /** How much a request can grow. Its transaction must fit into a frame, whatever `auth` and increments expand to. */
+  readonly #room = { bytes: 0 };
   /**
    * The current request: session, identities, zxid, time and the reason for its failure (0: none).
    */
@@ -186,7 +196,7 @@ export class Preparer {
     this.#auth = auth;
     this.#zxid = zxid;
     this.#time = time;
-    this.#aclBudget.bytes = this.#maxData / 2;
+    this.#room.bytes = this.#maxData / 2;
     this.#out.begin();
     let body: TxnBody | null;
     if (record.op === Op.multi) {
@@ -340,7 +350,7 @@ export class Preparer {
     const { flags, data } = record;
     const slash = record.path.lastIndexOf('/');
     if (slash === -1 || record.path.includes('\0')) return this.#fail(Err.badArguments);
-    const acl = fixAcl(record.acl, this.#auth, this.#aclBudget, this.#aclRules);
+    const acl = fixAcl(record.acl, this.#auth, this.#room, this.#aclRules);
     if (acl === null) return this.#fail(Err.invalidAcl);
     const parent = this.#out.find(inner(record.path.slice(0, slash)));
     if (parent === null) return this.#fail(Err.noNode);
@@ -430,7 +440,7 @@ export class Preparer {
   #setAcl(record: SetAclRequest): TxnBody | null {
     const { path } = record;
     if (pathProblem(path) !== null) return this.#fail(Err.badArguments);
-    const acl = fixAcl(record.acl, this.#auth, this.#aclBudget, this.#aclRules);
+    const acl = fixAcl(record.acl, this.#auth, this.#room, this.#aclRules);
     if (acl === null) return this.#fail(Err.invalidAcl);
     const change = this.#findValid(path, Perms.ADMIN);
     if (change === null || !this.#versionOk(change.words[AVERSION], record.version)) return null;
@@ -510,13 +520,13 @@ export class Preparer {
     if (ops.length === 0 && !this.#sessionOk()) return { type: Op.error, err: Err.sessionExpired };
     if (ops.length === 1 && ops[0].op === Op.check && this.#sessionOk())
       this.#limit?.advances.announce(this.#session, ops[0].path);
-    const lengths = sectionsOf(ops, this.#maxData - size);
+    const sections = sectionsOf(ops, this.#maxData - size);
     if (
-      lengths !== null &&
+      sections !== null &&
       this.#out.find(ops[0].path)?.isOwnedBy(this.#session) &&
-      this.#limit?.holdBack(lengths.length * VERDICT_BYTES) !== false
+      this.#limit?.holdBack(sections.length * VERDICT_BYTES) !== false
     )
-      return { type: Op.multi, txns: this.#sections(ops, lengths) };
+      return { type: Op.multi, txns: this.#sections(ops, sections) };
     const call = this.#procedures === null || ops.length === 0 ? null : parseCall(record);
     return { type: Op.multi, txns: call === null ? this.#parts(ops) : this.#call(call, this.#procedures!) };
   }
@@ -530,21 +540,37 @@ export class Preparer {
   }
 
   /** Prepares the head and then each section as if it were a multi of its own (sections.ts). */
-  #sections(ops: readonly MultiOp[], lengths: readonly number[]): TxnBody[] {
-    const headLength = lengths.reduce((rest, length) => rest - length, ops.length);
-    const txns = this.#parts(ops.slice(0, headLength));
+  #sections(ops: readonly MultiOp[], sections: readonly SectionKind[]): TxnBody[] {
+    let at = sections.reduce<number>((rest, kind) => rest - lengthOf(kind), ops.length);
+    const sentinel = sections.includes(INCREMENT) ? (ops[at - 1] as CreateRequest) : undefined;
+    const txns = this.#parts(ops.slice(0, sentinel ? at - 1 : at));
     if (this.#hasPartFailed) return ops.map((_, i) => txns[i] ?? { type: Op.error, err: Err.runtimeInconsistency });
+    const increments = sentinel && this.#increments(sentinel);
     const refusals: SectionRefusal[] = [];
-    for (let section = 0; section < lengths.length; section++) {
-      const own = this.#parts(ops.slice(txns.length, txns.length + lengths[section]));
+    const counts: number[] = [];
+    for (let section = 0; section < sections.length; section++) {
+      const kind = sections[section];
+      const requested = ops.slice(at, (at += lengthOf(kind)));
+      const computed = kind === INCREMENT ? increments!.compute(requested[0]) : undefined;
+      if (typeof computed === 'number') {
+        refusals.push({ section, operation: 0, err: computed });
+        continue;
+      }
+      const own = this.#parts(computed?.ops ?? requested);
       if (this.#hasPartFailed) {
         const operation = own.findIndex(({ type }) => type === Op.error);
         refusals.push({ section, operation, err: (own[operation] as ErrorTxn).err });
-      }
+      } else if (computed !== undefined) counts[section] = computed.before;
       for (const txn of own) txns.push(this.#hasPartFailed ? SKIPPED : txn);
     }
-    if (refusals.length > 0) txns[0] = this.#appended(txns[0] as SetDataTxn, verdictOf(refusals));
+    const verdict = textOfVerdict({ refusals, counts });
+    if (verdict !== '') txns[0] = this.#appended(txns[0] as SetDataTxn, verdict);
     return txns;
+  }
+
+  #increments(sentinel: CreateRequest): Increments {
+    const mayRead = (znode: PendingZnode): boolean => this.#allowed(znode, Perms.READ);
+    return new Increments({ out: this.#out, sentinel, time: this.#time, room: this.#room, mayRead });
   }
 
   /** Adds a verdict to the write of a marker. No limit can refuse it, because the other sections are already applied. */

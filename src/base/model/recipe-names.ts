@@ -1,8 +1,9 @@
 import type Long from 'long';
 
 /*
- * The names of those znodes of the recipes that a full tree has room for (tree/budget/bookkeeping.ts). Earlier releases,
- * Curator and kazoo share them, so they cannot change.
+ * The names of those znodes of the recipes that the leader knows: a full tree has room for them
+ * (tree/budget/bookkeeping.ts), or an increment uses them. Earlier releases, Curator and kazoo share them, so they cannot
+ * change.
  */
 
 /** The children of a queue. */
@@ -27,6 +28,15 @@ export const ELEMENT_NAME = /^(?:entry|due-(\d{15})-(\d+))-(\d{3})-(0*(?=\d{10}$
 /** The child of a map that has everything but its entries, and the prefix of the deletion counters in it. */
 export const MAP_INTERNALS = '.map';
 export const DELETIONS_PREFIX = 'deletions-';
+
+/** The expiry znode of a map's key has this prefix, and then the name of its entry. */
+export const EXPIRY_PREFIX = 'expires-';
+
+/** An expiry znode has `+` and a duration from its write, or an absolute time, in ms. Other data never expires. */
+export function deadlineIn(data: string | null, mtime: number): number {
+  if (data === null || !/^\+?\d+$/.test(data)) return Number.POSITIVE_INFINITY;
+  return Number(data) + (data[0] === '+' ? mtime : 0);
+}
 
 /** The children of a schedule, and the prefix of the votes in `clocks`. */
 export const SCHEDULE = Object.freeze({

@@ -1,5 +1,6 @@
 import type Long from 'long';
 import type { ZabError } from '../../base/model/errors.ts';
+import { deadlineIn } from '../../base/model/recipe-names.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { detached, type Octets } from '../../base/util/bytes.ts';
@@ -15,7 +16,7 @@ import { type Codec, isPlainJson, octetsDecoder, undecodable } from '../values/c
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, immutable, readable, thawed } from './immutable.ts';
-import { deadlineIn, type MapLayout } from './layout.ts';
+import type { MapLayout } from './layout.ts';
 import { MapMemory } from './memory-guards.ts';
 
 /** The change of one key of a {@link SharedMap}. */

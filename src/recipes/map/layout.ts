@@ -1,4 +1,4 @@
-import { DELETIONS_PREFIX, MAP_INTERNALS, MARKER_PREFIX, TURNS } from '../../base/model/recipe-names.ts';
+import { DELETIONS_PREFIX, EXPIRY_PREFIX, MAP_INTERNALS, MARKER_PREFIX, TURNS } from '../../base/model/recipe-names.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { hashOf } from '../runtime/hash.ts';
@@ -52,11 +52,8 @@ export function checkKey(key: string, path: string): void {
 
 export const counterIndexOf = (key: string): number => hashOf(key) % COUNTERS;
 
-/** An expiry znode has `+` and a duration from its write, or an absolute time, in ms. Other data never expires. */
-export function deadlineIn(data: string | null, mtime: number): number {
-  if (data === null || !/^\+?\d+$/.test(data)) return Number.POSITIVE_INFINITY;
-  return Number(data) + (data[0] === '+' ? mtime : 0);
-}
+/** What the name of a key's wait queue adds to that of the whole map's. */
+export const turnOf = (key: string): string => `-${hashOf(key).toString(16)}`;
 
 export class MapLayout {
   readonly path: string;
@@ -73,7 +70,7 @@ export class MapLayout {
     this.path = path;
     this.#entries = childPath(path, '');
     this.internal = childPath(path, MAP_INTERNALS);
-    this.#expiries = `${this.internal}/expires-`;
+    this.#expiries = `${this.internal}/${EXPIRY_PREFIX}`;
     this.#counters = `${this.internal}/${DELETIONS_PREFIX}`;
     this.#markers = `${this.internal}/${MARKER_PREFIX}`;
   }
@@ -97,7 +94,7 @@ export class MapLayout {
 
   /** The queue of the sessions that contend for one key or deletion counter, or else for the whole map. */
   queueOf(key?: string): string {
-    return `${this.internal}/${TURNS}${key === undefined ? '' : `-${hashOf(key).toString(16)}`}`;
+    return `${this.internal}/${TURNS}${key === undefined ? '' : turnOf(key)}`;
   }
 
   /** The key, if `path` is an entry. */

@@ -9,11 +9,11 @@ import type { Fence } from '../runtime/fence.ts';
 import { hasCode, retried, synced } from '../runtime/retry.ts';
 import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
+import { incrementsRefused, offerToLeader } from '../runtime/writer/increments.ts';
 import type { Key, Lane } from '../runtime/writer/lane.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import {
   type Next,
-  OPERATION_BYTES,
   operationsOf,
   type Plan,
   type Refusal,
@@ -27,17 +27,18 @@ import type { Writer } from '../runtime/writer/writer.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import { unlessMissing } from '../runtime/znodes/reads.ts';
 import { Attempt } from './attempt.ts';
+import { blindSections } from './blind-plan.ts';
 import type { CallGroup } from './division.ts';
 import type { MapParts } from './draft.ts';
-import { addPut, type Put } from './entry-writes.ts';
+import type { Put } from './entry-writes.ts';
 import { explained } from './errors.ts';
 import { Footprint } from './footprint.ts';
 
 /*
  * Plans the writes of a map. Each call's function runs on the local copy of the map. A *draft* for each map involved
  * records the reads and writes, and yields the changes together with checks that fail if a read was outdated. The calls
- * settle once the local copies show the transaction, so a caller reads its own write. A `set` reads nothing, and so
- * needs no draft.
+ * settle once the local copies show the transaction, so a caller reads its own write. A `set` reads nothing, and the
+ * leader computes an `increment`, so they need no draft.
  *
  * The keys of a `transaction` are unknown until its function has run. So it starts in the lane without a key, the
  * *intake*, and its first run moves it behind the pending transactions that write what it uses, or else to a lane of
@@ -53,7 +54,7 @@ const MAX_CONFLICTS = 5;
 /** One call that changes a map. A transaction has no key. */
 export interface MapWrite<Result = unknown> extends CallTerms {
   readonly body: (attempt: Attempt) => Result;
-  /** What a blind call stores. Its `body` runs only behind a call that reads the key. */
+  /** What a `set` stores. Its `body` runs only behind a call that reads the key. */
   readonly put?: Put;
   /** What the first run of a transaction has used. */
   footprint?: Footprint;
@@ -104,8 +105,10 @@ export class MapPlanner implements Planner<MapCall, void> {
     this.#parts = parts;
   }
 
-  turnsOf({ write: { key, footprint } }: MapCall): string[] {
-    return key === undefined ? (footprint?.turns ?? []) : [this.#parts.layout.queueOf(String(key))];
+  turnsOf({ write: { key, footprint }, givesWay }: MapCall): string[] {
+    const { layout } = this.#parts;
+    if (key === undefined) return footprint?.turns ?? [];
+    return givesWay ? [layout.queueOf(String(key)), layout.queueOf()] : [layout.queueOf(String(key))];
   }
 
   async read({ session, signal, lanes, isOptimistic }: Round<MapCall>): Promise<void> {
@@ -116,32 +119,25 @@ export class MapPlanner implements Planner<MapCall, void> {
     await this.#parts.catchUp(session, signal);
   }
 
-  plan(round: Round<MapCall>, _state: unknown, beforeSync?: MapPlan): Plan<MapCall> | Promise<Next<MapCall>> {
+  plan(round: Round<MapCall>, _state: unknown, beforeSync?: MapPlan): Next<MapCall> | Promise<Next<MapCall>> {
     if (round.isBlind) return this.#planBlind(round);
     return beforeSync === undefined ? this.#planReading(round) : this.#planAfterSync(round, beforeSync.prepared);
   }
 
-  /** Stores the last value of each key, in a section of its own. */
-  #planBlind(round: Round<MapCall>): Plan<MapCall> {
-    const parts = this.#parts;
-    const sections: Section<MapCall>[] = [];
-    const all = round.calls;
-    let [from, bytes] = [0, 0];
-    parts.contents.apply();
-    for (let i = 0; i < all.length && bytes <= 2 * SHARED_BYTES; i++) {
-      const key = all[i].key as string;
-      if (all[i + 1]?.key === key) continue;
-      const operations: MultiOperation[] = [];
-      addPut(operations, parts, key, all[i].write.put!);
-      sections.push({ calls: all.slice(from, (from = i + 1)), operations });
-      bytes += all[i].bytes + OPERATION_BYTES + 2 * key.length;
-    }
+  #planBlind(round: Round<MapCall>): Next<MapCall> {
+    const { session, signal } = round;
+    const sections = blindSections(this.#parts, round.calls);
+    const hasIncrements = sections.some(({ increment }) => increment !== undefined);
+    if (hasIncrements && !offerToLeader(session, round.calls)) return undefined;
+    const calls: MapCall[] = [];
+    for (const section of sections) for (const call of section.calls) calls.push(call);
     return {
-      calls: all.slice(0, from),
+      calls,
       sections,
       operations: operationsOf(sections),
-      applied: () => parts.catchUp(round.session, round.signal),
-      refused: (error, failed) => requireConflict(round, error, failed),
+      applied: () => this.#parts.catchUp(session, signal),
+      refused: (error, failed) =>
+        hasIncrements ? incrementsRefused(session, calls, error) : requireConflict(round, error, failed),
     };
   }
 

@@ -27,7 +27,8 @@ import { timeOf } from '../runtime/time.ts';
 import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
-import { type Codec, checkedCodec, roundTrip } from '../values/codecs.ts';
+import { type Codec, checkedCodec, encoded, roundTrip } from '../values/codecs.ts';
+import { numberFormatOf } from '../values/number-codecs.ts';
 import { withUnknownFields } from '../values/unknown-fields.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
@@ -49,6 +50,7 @@ import { MAP_USAGES } from './usages.ts';
 
 const NO_RETURN =
   'the function of update returned undefined: return the value, even if it is unchanged. To delete the key, use map.transaction((tx) => tx.delete(key))';
+const NO_NUMBERS = 'increment needs a map with the codec int, long or decimal. With another codec, use update';
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
 export interface SharedMapOptions<T, Input = T> extends WaitOptions {
@@ -367,6 +369,30 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   }
 
   /**
+   * Atomically adds `by`, which can be negative, and resolves to the new value. A missing key starts at 0. The leader
+   * computes the sum, so concurrent increments do not conflict. The codec must be `int`, `long` or `decimal`. Rejects
+   * with BAD_ARGUMENTS if it cannot hold the sum, and with MARSHALLING_ERROR if the entry cannot be decoded.
+   */
+  async increment(this: SharedMap<number>, key: string, by = 1, options?: MapWriteOptions): Promise<number> {
+    checkKey(key, this.path);
+    const parts = this.#parts;
+    const format = numberFormatOf(parts.codec);
+    if (format === undefined) throw badArgument(NO_NUMBERS, this.path);
+    if (!Number.isFinite(by) || !(Number.isInteger(by) || format.holds(by)))
+      throw badArgument(`the amount must be ${format.range}, not ${show(by)}`, this.path);
+    checkOptions(MAP_USAGES.increment, options, this.path);
+    const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.keepTtl ?? options?.ttl === undefined];
+    const body = (attempt: Attempt): number => {
+      const draft = attempt.draftOf(parts);
+      const value = (draft.get(key) ?? 0) + by;
+      draft.set(key, { data: encoded(parts.codec, value, parts.layout.entryOf(key)), expiry }, keepsExpiry);
+      return value;
+    };
+    const addition = { format, amount: by, expiry, keepsExpiry };
+    return this.#submit({ key, isBlind: true, addition, body }, options, key);
+  }
+
+  /**
    * Atomically reads and writes keys of this and other maps, puts elements into queues and completes a delivery.
    * Resolves to what `body` returns. If it throws, nothing is written. `body` must be synchronous. It is called again if
    * a key that it read has changed or an id that it put is in use, so it should have no side effects, and a write that
@@ -418,4 +444,4 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     throw badArgument('the function must be synchronous, but it returned a promise', this.path);
   }
 }
-markWrites(SharedMap.prototype, 'set', 'delete', 'expire', 'trySet', 'update', 'transaction');
+markWrites(SharedMap.prototype, 'set', 'delete', 'expire', 'trySet', 'update', 'increment', 'transaction');

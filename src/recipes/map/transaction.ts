@@ -25,7 +25,7 @@ export interface MapWriteOptions extends WriteOptions {
   /**
    * Deletes the key this many ms after the write, unless it is written again. `Infinity` means never.
    *
-   * @default Infinity; `update` keeps the key's expiry
+   * @default Infinity; `update` and `increment` keep the key's expiry
    */
   readonly ttl?: number | undefined;
   /** Keeps the expiry of a key that exists, so that `ttl` applies only when the key is created. @default false */

@@ -19,6 +19,7 @@ export const MAP_USAGES = Object.freeze({
   },
   trySet: { call: 'SharedMap.trySet', takes: OF_SETS },
   update: { call: 'SharedMap.update', takes: OF_SETS },
+  increment: { call: 'SharedMap.increment', takes: OF_SETS },
   delete: { call: 'SharedMap.delete', takes: WRITE_OPTIONS, advice: { version: `in a transaction, ${COMPARE}` } },
   expire: { call: 'SharedMap.expire', takes: WRITE_OPTIONS },
   transaction: { call: 'SharedMap.transaction', takes: WRITE_OPTIONS, advice: { ttl: 'pass it to tx.set' } },

@@ -1,6 +1,6 @@
 import type { Octets } from '../../base/util/bytes.ts';
 import { isThenable } from '../../base/validation/rules.ts';
-import type { CallTerms } from '../runtime/writer/write-call.ts';
+import type { Addition, CallTerms } from '../runtime/writer/write-call.ts';
 import type { Stored } from './codecs.ts';
 import { type Data, octetsOf, type ValueZnode } from './value-znode.ts';
 
@@ -15,7 +15,7 @@ export type UpdateResult = Stored<unknown> | { readonly error: unknown };
 
 /** One write of a value. The calls in a batch can have different codecs, so only data passes between them. */
 export class PendingUpdate implements CallTerms {
-  readonly isBlind: boolean = false;
+  isBlind: boolean;
   readonly isAlone: boolean = false;
   readonly bytes: number = 0;
   readonly version: number | undefined;
@@ -29,9 +29,10 @@ export class PendingUpdate implements CallTerms {
   constructor(
     readonly znode: ValueZnode<unknown>,
     readonly change: Change<unknown, unknown>,
+    readonly addition?: Addition,
   ) {
+    this.isBlind = addition !== undefined || typeof change !== 'function';
     if (typeof change === 'function') return;
-    this.isBlind = true;
     this.isAlone = change.version !== undefined;
     this.bytes = change.data.length;
     this.version = change.version;

@@ -6,10 +6,11 @@ import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
+import { incrementSection, incrementsRefused, offerToLeader } from '../runtime/writer/increments.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import type { Next } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
-import { WriteCall } from '../runtime/writer/write-call.ts';
+import { type Addition, WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
 import { type Change, PendingUpdate, type UpdateResult } from './pending-update.ts';
 import type { Data } from './value-znode.ts';
@@ -22,15 +23,19 @@ const BATCH_TIMEOUT = 250;
 
 const USAGE: Usage = { call: 'A write of a value', takes: WRITE_OPTIONS };
 
-/** Resolves to the value after an update, and otherwise to whether the data was written. */
+/**
+ * Resolves to the value after an update, and otherwise to whether the data was written. An `addition` must have the
+ * same effect as `change`.
+ */
 export function submitChange<T, Input, Result>(
   source: Session | KeptSession,
   znode: ValueZnode<T, Input>,
   change: Change<T, Input>,
   options: WriteOptions | undefined,
+  addition?: Addition,
 ): Promise<Result> {
   const { path, clock } = znode;
-  const update = new PendingUpdate(znode, change as Change<unknown, unknown>);
+  const update = new PendingUpdate(znode, change as Change<unknown, unknown>, addition);
   const cause = (): string | undefined => update.cause ?? writer.planner.cause;
   const call = new WriteCall(update, { clock, source, path, cause }, checkOptions(USAGE, options, path));
   const writer = Writer.of(
@@ -71,6 +76,7 @@ class Updates implements Planner<Call, Snapshot> {
   }
 
   async plan(round: Round<Call>, found: Snapshot | undefined): Promise<Next<Call>> {
+    if (round.isBlind && round.calls[0].write.addition !== undefined) return this.#planAdditions(round);
     const { calls, data } = await this.#applyAll(round.calls, found);
     // The time that these async functions took says nothing about the next calls.
     round.startedAt = this.clock.now();
@@ -88,6 +94,16 @@ class Updates implements Planner<Call, Snapshot> {
       incarnation,
       refused: (error) => (error.code === 'BAD_VERSION' ? outdated() : Promise.reject(error)),
     };
+  }
+
+  /** Lets the leader compute the first calls. The others get the next round. */
+  #planAdditions({ session, calls: all }: Round<Call>): Next<Call> {
+    if (!offerToLeader(session, all)) return undefined;
+    const end = all.findIndex(({ write }) => write.addition?.format !== all[0].write.addition!.format);
+    const calls = end === -1 ? all : all.slice(0, end);
+    const section = incrementSection(calls, this.path, '');
+    const { operations } = section;
+    return { calls, operations, sections: [section], refused: (error) => incrementsRefused(session, calls, error) };
   }
 
   /** Answers the calls, except those that are slow. `data` is the value after them, if any has changed it. */

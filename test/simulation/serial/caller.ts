@@ -1,8 +1,11 @@
 import type { EnsembleNode, Session } from '../../../src/index.ts';
 import {
   Counter,
+  decimal,
+  int,
   type KeptSession,
   Lock,
+  long,
   Queue,
   SharedMap,
   SharedValue,
@@ -61,6 +64,7 @@ export const seen = (value: string | undefined): string | null => value?.trimEnd
 /** The recipes of one instance in one episode, and the random parts of its calls. */
 export class Caller {
   readonly maps: SharedMap<string>[] = [];
+  counts!: SharedMap<number>;
   readonly queues: readonly Queue<string>[];
   readonly value: SharedValue<string>;
   readonly counter: Counter;
@@ -94,6 +98,8 @@ export class Caller {
       const source = node && chance.chance(0.7) ? node : session;
       this.maps.push(await SharedMap.open(source, `${root}/m${i}`, { codec: text }));
     }
+    const codec = { int, long, decimal }[mix.numbers];
+    this.counts = await SharedMap.open(node ?? session, `${root}/counts`, { codec });
   }
 
   draws(trait: Trait): boolean {

@@ -1,5 +1,6 @@
 import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Caller, type Instance, type Stage } from './caller.ts';
+import * as counts from './calls/counts.ts';
 import { inJob, lock, underLock } from './calls/locks.ts';
 import * as maps from './calls/maps.ts';
 import * as queues from './calls/queues.ts';
@@ -17,6 +18,7 @@ import { actInVolleys } from './volleys.ts';
 
 const ACTIONS: Record<ActionName, (caller: Caller) => Promise<unknown>> = {
   ...maps,
+  ...counts,
   ...values,
   ...queues,
   delete: maps.deleteKey,
@@ -85,7 +87,7 @@ export async function runEpisode(
   await stage.endings.over();
   if (stage.mix.traits.ttl && chance.chance(0.2)) await sim.advance(LATE + 500);
   await readAll(callers);
-  await Promise.all(callers.flatMap((caller) => caller.maps.map((map) => map.close())));
+  await Promise.all(callers.flatMap((caller) => [...caller.maps, caller.counts].map((map) => map.close())));
   sim.clock.clearTimer(timer);
 
   const [surprise] = recorder.surprises;
@@ -119,6 +121,7 @@ async function readAll(callers: readonly Caller[]): Promise<void> {
   const [first] = callers;
   await Promise.all(callers.flatMap((caller) => caller.maps.map((_, i) => maps.peek(caller, i))));
   await Promise.all([
+    ...callers.map(counts.peekCounts),
     values.getValue(first),
     values.getCount(first),
     ...first.queues.map((_, i) => queues.drain(first, i)),

@@ -11,7 +11,7 @@ export type KeyStep = { readonly on: string } & (
   | { readonly op: 'set'; readonly value: string; readonly ttl?: number; readonly keepTtl?: boolean }
   | { readonly op: 'expire'; readonly ttl: number }
   | { readonly op: 'delete' }
-  | { readonly op: 'add'; readonly amount: number }
+  | { readonly op: 'add'; readonly amount: number; readonly ttl?: number; readonly keepTtl?: boolean }
 );
 
 export interface Put {

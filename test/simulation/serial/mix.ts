@@ -1,9 +1,18 @@
 import type { Chance } from '../../../src/testing/time/chance.ts';
 
 const MAP = ['set', 'delete', 'update', 'trySet', 'expire', 'renewLate', 'peek', 'transaction'] as const;
+const COUNT = [
+  'increment',
+  'updateCount',
+  'setCount',
+  'deleteCount',
+  'expireCount',
+  'drainCount',
+  'peekCounts',
+] as const;
 const VALUE = ['setValue', 'updateValue', 'trySetValue', 'getValue', 'add', 'getCount'] as const;
 const QUEUE = ['put', 'putAll', 'remove', 'consume'] as const;
-const ACTIONS = [...MAP, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock', 'inJob'] as const;
+const ACTIONS = [...MAP, ...COUNT, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock', 'inJob'] as const;
 const TRAITS = [
   'ttl',
   'lasting',
@@ -33,6 +42,8 @@ export interface Mix {
   readonly keys: number;
   readonly queues: number;
   readonly ids: number;
+  /** The codec of the map of counts. */
+  readonly numbers: 'int' | 'long' | 'decimal';
   /** Whether one instance takes all elements, or all compete, or all compete with calls that time out. */
   readonly consumers: 'single' | 'competing' | 'impatient';
   /** One instance can have writes that are long in flight, or read old states. */
@@ -50,6 +61,12 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
   anything: {},
   everything: { actions: ACTIONS },
   maps: { actions: MAP },
+  counts: { actions: [...COUNT, 'increment', 'increment', 'increment'] },
+  'rate limits': {
+    actions: ['increment', 'increment', 'increment', 'updateCount', 'drainCount'],
+    traits: { ttl: 0.7, timeout: 0.05 },
+    pause: 20,
+  },
   values: { actions: VALUE },
   queues: { actions: [...QUEUE, 'consume', 'transaction'] },
   'stale reads': {
@@ -123,6 +140,7 @@ export function drawMix(chance: Chance, hasWrongClocks: boolean): Mix {
     keys: chance.between(1, 3),
     queues: chance.between(1, 2),
     ids: chance.between(1, 3),
+    numbers: chance.pick(['int', 'long', 'decimal'] as const),
     consumers: chance.pick(['single', 'competing', 'competing', 'impatient'] as const),
     lag: chance.pick(['sending', 'receiving', 'none'] as const),
     pause: chance.pick([5, 20, 60]),

@@ -79,16 +79,18 @@ function apply(state: State, step: Step, call: Call): State | false {
       return (entry !== undefined) === step.result && state;
     case 'differs':
       return (value !== step.value || entry?.isRenewed === true) && state;
+    case 'add':
     case 'set': {
       const lifetime = step.keepTtl && entry ? entry.lifetime : lifetimeOf(call, step.ttl);
-      return withKey(state, step.on, { value: step.value, lifetime });
+      return withKey(state, step.on, {
+        value: step.op === 'set' ? step.value : `${Number(value) + step.amount}`,
+        lifetime,
+      });
     }
     case 'expire':
       return withKey(state, step.on, entry && { ...entry, lifetime: lifetimeOf(call, step.ttl), isRenewed: true });
     case 'delete':
       return withKey(state, step.on, undefined);
-    case 'add':
-      return withKey(state, step.on, { value: `${Number(value) + step.amount}` });
     default:
       return applyToQueue(state, step, call);
   }

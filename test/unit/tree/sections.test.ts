@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Err, Op } from '../../../src/base/model/codes.ts';
 import { footprintOf } from '../../../src/tree/footprint.ts';
-import { manifestOf, refusalsIn } from '../../../src/tree/sections.ts';
+import { manifestOf, verdictIn } from '../../../src/tree/sections.ts';
 import { check, create, del, Rig, set, text } from './support.ts';
 
 const MARKER = '/mark-1';
@@ -16,7 +16,7 @@ function bed(options = {}) {
     const manifest = set(MARKER, manifestOf(sections.map(({ length }) => length)), version++);
     return rig.propose({ op: Op.multi, ops: [manifest, ...head, ...sections.flat()] }, owner);
   };
-  const verdict = () => refusalsIn(rig.tree.getData(MARKER)!.text());
+  const verdict = () => verdictIn(rig.tree.getData(MARKER)!.text()).refusals;
   const run = (sections, head = []) => {
     propose(sections, head);
     return rig.commit()[0].err || verdict();

@@ -1,5 +1,6 @@
+import { deadlineIn } from '../../../base/model/recipe-names.ts';
 import { isSame } from '../../../recipes/map/contents.ts';
-import { deadlineIn, keyOf, MapLayout } from '../../../recipes/map/layout.ts';
+import { keyOf, MapLayout } from '../../../recipes/map/layout.ts';
 import { excerptOf, type Reader } from './reader.ts';
 import type { EntryView, MapSummary, MapView } from './views.ts';
 

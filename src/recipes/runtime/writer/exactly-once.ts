@@ -5,7 +5,7 @@ import type { Stat } from '../../../base/model/records.ts';
 import { compareZxid } from '../../../base/model/zxid.ts';
 import { announced } from '../../../client/session/announcements.ts';
 import { MultiError } from '../../../client/session/results.ts';
-import { manifestOf, refusalsIn, type SectionRefusal } from '../../../tree/sections.ts';
+import { INCREMENT, manifestOf, type SectionKind, type Verdict, verdictIn } from '../../../tree/sections.ts';
 import { checkFence, type Fence, guardError, guardsOf } from '../fence.ts';
 import { confirming } from '../lease.ts';
 import { isRefusal, isTransient, readNow, sentOnce } from '../retry.ts';
@@ -21,8 +21,8 @@ export interface Conditions extends SendOptions {
   /** Fails the transaction with BAD_VERSION if the parent was deleted and recreated, which versions cannot detect. */
   readonly incarnation?: Incarnation;
   readonly fences?: readonly Fence[];
-  /** The lengths of the sections that the last operations form. */
-  readonly sections?: readonly number[];
+  /** The sections that the last operations form. With an increment, they must cover all operations. */
+  readonly sections?: readonly SectionKind[];
   /** The path of the claim to announce. */
   readonly payer?: string;
 }
@@ -30,21 +30,23 @@ export interface Conditions extends SendOptions {
 const LAST_VERSION = 2 ** 31 - 1;
 /** The data of a marker that was written without its operations. The reply to that write can be lost too. */
 const WITHDRAWN = 'withdrawn';
+const ALL_APPLIED: Verdict = { refusals: [], counts: [] };
 
 /**
  * Executes a transaction exactly once, even if replies are lost. It also updates a marker znode at its expected
  * version. After a lost reply the same transaction is sent again, and fails on the marker if the first attempt was
  * applied.
  *
- * Resolves to the sections that the leader has refused, and rejects like `Session.multi`. The outcome is `unknown` only
- * if the signal was aborted, the session ended or the marker was deleted before the result was known.
+ * Resolves to the leader's verdict on the sections. Rejects like `Session.multi`, and with UNIMPLEMENTED if the leader
+ * does not compute increments. The outcome is `unknown` only if the signal was aborted, the session ended or the marker
+ * was deleted before the result was known.
  */
 export async function exactlyOnce(
   session: Session,
   location: MarkerLocation,
   operations: readonly MultiOperation[],
   conditions: Conditions = {},
-): Promise<SectionRefusal[]> {
+): Promise<Verdict> {
   const { signal, incarnation } = conditions;
   const markers = runtimeOf(session).one(Markers);
   for (;;) {
@@ -82,9 +84,10 @@ async function execute(
   mark: Marker,
   operations: readonly MultiOperation[],
   { signal, fences = [], sections = [], verify, sending, payer }: Conditions,
-): Promise<SectionRefusal[]> {
+): Promise<Verdict> {
   const guards = guardsOf(fences);
-  const manifest = sections.length > 1 ? manifestOf(sections) : null;
+  const sentinel: MultiOperation[] = sections.includes(INCREMENT) ? [{ type: 'create', path: mark.path }] : [];
+  const manifest = sections.length > 1 || sentinel.length > 0 ? manifestOf(sections) : null;
   const count: MultiOperation = { type: 'setData', path: mark.path, data: manifest, version: mark.version };
   /** The result of `count`, unless its reply was lost. */
   let counted: MultiResult | undefined;
@@ -101,7 +104,8 @@ async function execute(
     }
     if (!signal?.aborted) sending?.();
     // The next holder can have the same znode, so after a hold has ended only the marker is asked what happened.
-    const all = objection === undefined ? [count, ...guards, ...operations] : [{ ...count, data: WITHDRAWN }];
+    const all =
+      objection === undefined ? [count, ...guards, ...sentinel, ...operations] : [{ ...count, data: WITHDRAWN }];
     return announced(session, payer, () => confirming(session, session.multi(all, { signal })));
   };
   for (;;) {
@@ -114,6 +118,8 @@ async function execute(
       if (isTransient(error)) continue;
       if (!(error instanceof MultiError)) throw isLost ? lost(error) : error;
       const [ofMark, ...results] = error.results;
+      if (ofMark === null && sentinel.length > 0 && results[guards.length]?.code === 'NODE_EXISTS')
+        throw new ZabError('UNIMPLEMENTED', 'UNIMPLEMENTED: the leader does not compute increments', 'not-done');
       if (ofMark === null) throw guardError(results.slice(0, guards.length)) ?? refused(results.slice(guards.length));
       if (ofMark.code === 'BAD_VERSION' && isLost) break;
       throw isLost ? lost(ofMark) : ofMark;
@@ -122,10 +128,12 @@ async function execute(
   mark.version++;
   if (objection !== undefined && counted !== undefined) throw objection;
   const isWhole = manifest === null || (counted?.type === 'setData' && counted.stat.dataLength === manifest.length);
-  if (isWhole && objection === undefined) return [];
+  if (isWhole && objection === undefined) return ALL_APPLIED;
   const data = await dataOf(session, mark, signal);
   if (data === WITHDRAWN) throw objection;
-  return refusalsIn(data);
+  if (sentinel.length > 0 && !data.startsWith(manifest!))
+    throw lost(new ZabError('BAD_VERSION', 'BAD_VERSION: another client has written the marker', 'unknown', mark.path));
+  return verdictIn(data);
 }
 
 async function dataOf(session: Session, { path }: Marker, signal: AbortSignal | undefined): Promise<string> {

@@ -33,6 +33,8 @@ export interface Section<Call> {
   readonly operations: readonly MultiOperation[];
   /** Called when the transaction is first sent. `outcome` resolves when the section is applied. */
   sent?(outcome: Promise<unknown>): void;
+  /** Set if its only operation is an increment. One of these is called when the transaction is applied. */
+  readonly increment?: { computed(before: number): void; refused(err: number): void };
 }
 
 /** It has a number instead of an error, whose stack trace would cost more than the retry. */

@@ -13,7 +13,7 @@ import type { Latency } from './latency.ts';
 import type { Next, Plan, Refusal } from './plan.ts';
 import { PlanTransaction, type TransactionTerms } from './transaction.ts';
 import type { WriteCall } from './write-call.ts';
-import { occupiedQueues } from './write-turn.ts';
+import { occupiedQueues, WriteTurn } from './write-turn.ts';
 
 /*
  * A round applies the first calls of some lanes. Each *attempt* reads, lets the recipe plan, validates the plan and
@@ -144,6 +144,8 @@ export class Round<Call extends WriteCall> {
       };
       return compareAndSet(session, { queue, signal, read, write });
     }
+    if (this.isBlind && !this.isOptimistic && lane.first?.givesWay)
+      for (const each of this.#turnsOf(lane.first)) await new WriteTurn(session, each).letPass(signal);
     if (this.isOptimistic && !this.isBlind)
       await this.giveWay([...this.lanes].map(({ first }) => first).filter((call) => call !== undefined));
     if (this.lanes.size === 0) return;
@@ -257,10 +259,12 @@ export class Round<Call extends WriteCall> {
     for (const call of plan.calls) if (call.mayBeApplied) call.settle();
     this.calls = plan.calls.filter(({ mayBeApplied }) => !mayBeApplied);
     for (const { section, err } of refusals) {
-      for (const call of section.calls) {
-        call.losses++;
-        call.isAlone ||= !CONFLICTS.includes(err);
-      }
+      if (section.increment !== undefined) section.increment.refused(err);
+      else
+        for (const call of section.calls) {
+          call.losses++;
+          call.isAlone ||= !CONFLICTS.includes(err);
+        }
     }
     return plan.partlyRefused?.(refusals.filter(({ err }) => CONFLICTS.includes(err)));
   }

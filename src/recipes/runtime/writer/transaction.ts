@@ -5,6 +5,7 @@ import { assert } from '../../../base/util/assert.ts';
 import { isLive } from '../../../client/kept/session-state.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
+import { INCREMENT, type Verdict } from '../../../tree/sections.ts';
 import { isRefusal } from '../retry.ts';
 import { atMostOnce } from './at-most-once.ts';
 import { exactlyOnce } from './exactly-once.ts';
@@ -100,20 +101,12 @@ export class PlanTransaction<Call extends WriteCall> {
       for (const { check } of calls) check?.();
       verifyPlan?.();
     };
-    const lengths = sections.map((section) => section.operations.length);
+    const kinds = sections.map((section) => (section.increment ? INCREMENT : section.operations.length));
     const payer = calls[0]?.isAnnounced ? calls[0].payer : undefined;
-    const conditions = { payer, signal, incarnation, fences, sections: lengths, verify, sending };
+    const conditions = { payer, signal, incarnation, fences, sections: kinds, verify, sending };
     try {
       if (markers === undefined) this.results = await atMostOnce(this.#session, operations, conditions);
-      else
-        this.refusals = (await exactlyOnce(this.#session, markers, operations, conditions)).map(
-          ({ section, operation, err }) => ({
-            section: sections[section],
-            failed: sections[section].operations[operation],
-            err,
-          }),
-        );
-      for (const { section } of this.refusals) for (const call of section.calls) call.transaction = undefined;
+      else this.#accept(await exactlyOnce(this.#session, markers, operations, conditions), sections);
       this.#enter('applied');
     } catch (error) {
       this.#enter(this.#state === 'planned' || isRefusal(error) ? 'refused' : 'lost');
@@ -121,6 +114,16 @@ export class PlanTransaction<Call extends WriteCall> {
     } finally {
       if (this.#grace !== undefined) clock.clearTimer(this.#grace);
     }
+  }
+
+  #accept({ refusals, counts }: Verdict, sections: readonly Section<Call>[]): void {
+    this.refusals = refusals.map(({ section, operation, err }) => ({
+      section: sections[section],
+      failed: sections[section].operations[operation],
+      err,
+    }));
+    for (const { section } of this.refusals) for (const call of section.calls) call.transaction = undefined;
+    for (const [at, count] of counts.entries()) if (count !== undefined) sections[at].increment?.computed(count);
   }
 
   async #outcomeOf(section: Section<Call>): Promise<void> {

@@ -4,6 +4,7 @@ import { explainAbort, Wait, type WaitSubject } from '../../../client/kept/wait.
 import { currentPayer } from '../../../client/session/announcements.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, onAbort, unlistenToAbort } from '../../../io/async/abort.ts';
+import type { Increment } from '../../../tree/increments.ts';
 import { countWrite, type Fence, fencedError, fenceOf, type WriteOptions } from '../fence.ts';
 import { currentCheck } from '../job.ts';
 import type { Key } from './lane.ts';
@@ -16,11 +17,17 @@ const NOTHING: Answer = { value: undefined };
 /** The states of a transaction, which transaction.ts describes. */
 export type TransactionState = 'planned' | 'sent' | 'applied' | 'refused' | 'lost';
 
+/** What a call adds to a number, for a leader that computes the result (increments.ts). */
+export interface Addition extends Pick<Increment, 'format' | 'expiry' | 'keepsExpiry'> {
+  readonly amount: number;
+}
+
 /** What the writer needs to know to schedule a call. */
 export interface CallTerms {
   readonly key?: Key;
   /** Whether the call normally depends on no read. */
-  readonly isBlind?: boolean;
+  isBlind?: boolean;
+  readonly addition?: Addition | undefined;
   /** Whether the call needs a transaction of its own. */
   readonly isAlone?: boolean;
   /** Whether its function can name its job, by completing it. The call is then checked only after that has run. */
@@ -47,6 +54,8 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   isOver = false;
   /** How often the leader has refused its section. */
   losses = 0;
+  /** Set once the leader has refused its increment for the sake of the sessions that wait for their turns. */
+  givesWay = false;
   previous: this | undefined;
   next: this | undefined;
   chain: object | undefined;

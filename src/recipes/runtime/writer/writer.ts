@@ -176,7 +176,8 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     lane.round = undefined;
     if (lane instanceof CommonLane) return this.#dissolve(lane);
     if (first === undefined) return void this.lanes.delete(lane.key);
-    const isApart = first.isAlone || lane.isContended || !this.planner.mixesKeys || first.losses >= MAX_LOSSES;
+    const isContended = lane.isContended || first.givesWay || first.losses >= MAX_LOSSES;
+    const isApart = first.isAlone || isContended || !this.planner.mixesKeys;
     this.#ready[isApart ? 'apart' : first.write.isBlind ? 'blind' : 'reading'].add(lane);
     this.#schedule();
   }

@@ -90,8 +90,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'a write that is in flight is applied after the release',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: '[count, ...guards, ...operations]',
-    replace: "[count, ...guards.map(() => ({ type: 'check', path: '/' })), ...operations]",
+    find: '[count, ...guards, ...sentinel, ...operations]',
+    replace: "[count, ...guards.map(() => ({ type: 'check', path: '/' })), ...sentinel, ...operations]",
     seeds: 130,
   },
   {
@@ -137,7 +137,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/tree/prepare.ts',
     find: 'for (const txn of own) txns.push(this.#hasPartFailed ? SKIPPED : txn);',
     replace:
-      'const forced = ops.slice(txns.length, txns.length + own.length).map((op) => ({ ...op, version: -1 })); for (const txn of this.#hasPartFailed ? this.#parts(forced) : own) txns.push(this.#hasPartFailed ? SKIPPED : txn);',
+      'const forced = (computed?.ops ?? requested).map((op) => ({ ...op, version: -1 })); for (const txn of this.#hasPartFailed ? this.#parts(forced) : own) txns.push(this.#hasPartFailed ? SKIPPED : txn);',
     seeds: 150,
   },
   {
@@ -145,8 +145,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'their writes are lost',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: 'return refusalsIn(data);',
-    replace: 'return [];',
+    find: 'return verdictIn(data);',
+    replace: 'return { ...verdictIn(data), refusals: [] };',
     seeds: 150,
   },
   {

@@ -13,8 +13,7 @@ export function set(caller: Caller): Promise<Call> {
   });
 }
 
-export function deleteKey(caller: Caller): Promise<Call> {
-  const { map, key, on } = drawKey(caller);
+export function deleteKey(caller: Caller, { map, key, on } = drawKey(caller)): Promise<Call> {
   return caller.write('map.delete', on, async ({ options, might }) => {
     const step: Step = { op: 'delete', on };
     might([step]);
