@@ -24,6 +24,8 @@ export const THRESHOLDS = {
   queueSlack: 1024,
   /** A small `TransientMap` is copied after this many deletions. */
   mapDeletions: 256,
+  /** A `SteadyMap` with fewer keys keeps no entry for a deleted key, because its hash chains stay short. */
+  steadyMapKeys: 64,
   /** The cleaner examines this many znodes at a time, which takes a few ms. */
   cleanerSeen: 20_000,
   /** The cleaner deletes this many znodes at a time. */

@@ -33,6 +33,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   logBookmarkBytes: [1, 500],
   fileReadBytes: [300, 2000],
   mapDeletions: [0, 8],
+  steadyMapKeys: [0],
   portBatchFlushes: [0, 2],
   checksumViewBytes: [0, 64],
   lastCounter: [5, 40, 150],
