@@ -1,6 +1,7 @@
 import { Perms } from '../base/model/codes.ts';
 import type { Acl, SnapshotHead } from '../base/model/records.ts';
 import { detached } from '../base/util/bytes.ts';
+import { SteadyMap } from '../base/util/steady-map.ts';
 import { isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
 
 /**
@@ -43,7 +44,7 @@ const frozenCopy = (acl: readonly Acl[]): readonly Acl[] =>
  */
 export class AclTable {
   #byKey = new Map<number, AclEntry>();
-  #byText = new Map<string, AclEntry>();
+  #byText = new SteadyMap<string, AclEntry>();
   #next = 1;
   #bytes = 0;
   /** The entry of the list that nearly every znode has: world:anyone all. */

@@ -1,24 +1,26 @@
 import type Long from 'long';
+import { getOrAdd } from '../base/util/get-or-add.ts';
 import { LongMap } from '../base/util/long-map.ts';
+import { SteadySet } from '../base/util/steady-map.ts';
 import { longAt, OWNER, OwnerKind, ownerKind } from './store/row.ts';
 import { SlotSet } from './store/slot-set.ts';
-import type { ZnodeTable } from './store/znode-table.ts';
+import type { Slots, ZnodeTable } from './store/znode-table.ts';
 
 /**
  * Not part of the public API. Tracks which znodes (by slot) belong to a session, are containers or have a TTL.
  * @internal
  */
 export class Owners {
-  readonly #ephemerals = new LongMap<Set<number>>();
+  readonly #ephemerals = new LongMap<SteadySet<number>>();
   readonly containers = new SlotSet();
   readonly ttls = new SlotSet();
 
-  of(session: Long): ReadonlySet<number> | undefined {
+  of(session: Long): Slots | undefined {
     return this.#ephemerals.get(session);
   }
 
   /** The ephemerals of each session that has any. */
-  sets(): IterableIterator<ReadonlySet<number>> {
+  sets(): IterableIterator<Slots> {
     return this.#ephemerals.values();
   }
 
@@ -33,7 +35,7 @@ export class Owners {
     const kind = ownerKind(words[OWNER], words[OWNER + 1]);
     if (kind !== OwnerKind.session) return this.#disposableOf(kind)?.add(slot);
     const session = longAt(words, OWNER);
-    if (this.#ephemerals.get(session)?.add(slot) === undefined) this.#ephemerals.set(session, new Set([slot]));
+    getOrAdd(this.#ephemerals, session, () => new SteadySet()).add(slot);
   }
 
   remove(table: ZnodeTable, slot: number): void {

@@ -1,4 +1,5 @@
 import { type Octets, octetsFromText } from '../base/util/bytes.ts';
+import { SteadySet } from '../base/util/steady-map.ts';
 import type { ZnodeTable } from './store/znode-table.ts';
 
 /*
@@ -55,7 +56,7 @@ export interface QuotaUse {
  */
 export class Quotas {
   /** Paths with a quota. */
-  readonly #paths = new Set<string>();
+  readonly #paths = new SteadySet<string>();
   /** Grows when a path gets or loses its quota. */
   revision = 0;
 

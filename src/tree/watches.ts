@@ -2,6 +2,7 @@ import type Long from 'long';
 import { EventType, type EventTypeCode } from '../base/model/codes.ts';
 import { compareZxid } from '../base/model/zxid.ts';
 import { getOrAdd } from '../base/util/get-or-add.ts';
+import { SteadyMap, SteadySet } from '../base/util/steady-map.ts';
 import { outer } from './paths.ts';
 import type { ZnodeTree } from './tree.ts';
 
@@ -44,8 +45,8 @@ export type Deliver<W> = (watcher: W, type: EventTypeCode, path: string) => void
  * watches on a path and still gets one event per trigger. Paths are as clients write them; "/" is the root.
  */
 export class WatchTable<W extends object> {
-  readonly #byPath = new Map<string, Map<W, number>>();
-  readonly #byWatcher = new Map<W, Set<string>>();
+  readonly #byPath = new SteadyMap<string, SteadyMap<W, number>>();
+  readonly #byWatcher = new SteadyMap<W, SteadySet<string>>();
   /** The number of recursive watches by the length of their paths. An event looks up only such ancestors. */
   readonly #recursive = new Map<number, number>();
   /** Those lengths, the longest first. */
@@ -80,14 +81,14 @@ export class WatchTable<W extends object> {
 
   #add(path: string, watcher: W, mode: number): void {
     const key = outer(path);
-    const watchers = getOrAdd(this.#byPath, key, () => new Map());
-    const paths = getOrAdd(this.#byWatcher, watcher, () => new Set());
+    const watchers = getOrAdd(this.#byPath, key, () => new SteadyMap());
+    const paths = getOrAdd(this.#byWatcher, watcher, () => new SteadySet());
     paths.add(key);
     this.#setModes(key, watchers, watcher, (watchers.get(watcher) ?? 0) | mode);
   }
 
   /** Every change to a watcher's modes goes through here, so that the counts stay correct. */
-  #setModes(path: string, watchers: Map<W, number>, watcher: W, modes: number): void {
+  #setModes(path: string, watchers: SteadyMap<W, number>, watcher: W, modes: number): void {
     const before = watchers.get(watcher) ?? 0;
     this.#count += bitCount(modes) - bitCount(before);
     if (((modes ^ before) & RECURSIVE) !== 0) this.#countRecursive(path, (modes & RECURSIVE) === 0 ? -1 : 1);
@@ -131,7 +132,7 @@ export class WatchTable<W extends object> {
   }
 
   /** The paths on which a watcher has watches; undefined if there is none. The set follows later changes. */
-  pathsOf(watcher: W): ReadonlySet<string> | undefined {
+  pathsOf(watcher: W): Iterable<string> | undefined {
     return this.#byWatcher.get(watcher);
   }
 
@@ -151,7 +152,7 @@ export class WatchTable<W extends object> {
     for (const watcher of hit) deliver(watcher, type, path);
   }
 
-  #collect(type: EventTypeCode, path: string, watchers: Map<W, number>): Set<W> | null {
+  #collect(type: EventTypeCode, path: string, watchers: SteadyMap<W, number>): Set<W> | null {
     let wanted = DATA | PERSISTENT;
     if (type === EventType.nodeDeleted) wanted = ONE_SHOT | PERSISTENT;
     else if (type === EventType.nodeChildrenChanged) wanted = CHILD | PERSISTENT;

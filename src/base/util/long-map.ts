@@ -1,17 +1,18 @@
 import type Long from 'long';
 import { getOrAdd } from './get-or-add.ts';
+import { SteadyMap } from './steady-map.ts';
 
 /**
  * Not part of the public API. A map keyed by a 64-bit value (session ids), using its two halves, so that a lookup
  * allocates no key object or string.
  * @internal
  */
-export class LongMap<V> {
-  #byHigh = new Map<number, Map<number, V>>();
+export class LongMap<V extends NonNullable<unknown>> {
+  #byHigh = new Map<number, SteadyMap<number, V>>();
   #size = 0;
   /** The last look-up in `#byHigh`. The sessions of one server share their high half. */
   #high = 0;
-  #byLow: Map<number, V> | undefined;
+  #byLow: SteadyMap<number, V> | undefined;
 
   get size(): number {
     return this.#size;
@@ -25,7 +26,7 @@ export class LongMap<V> {
     return this.#size > 0 && this.#withHigh(key.high)?.has(key.low) === true;
   }
 
-  #withHigh(high: number): Map<number, V> | undefined {
+  #withHigh(high: number): SteadyMap<number, V> | undefined {
     if (high !== this.#high) {
       this.#high = high;
       this.#byLow = this.#byHigh.get(high);
@@ -34,7 +35,7 @@ export class LongMap<V> {
   }
 
   set(key: Long, value: V): void {
-    const byLow = getOrAdd(this.#byHigh, key.high, () => new Map());
+    const byLow = getOrAdd(this.#byHigh, key.high, () => new SteadyMap());
     if (key.high === this.#high) this.#byLow = byLow;
     const before = byLow.size;
     byLow.set(key.low, value);

@@ -8,6 +8,13 @@ class Alias<Key, Value> {
   ) {}
 }
 
+interface SteadyMapOptions {
+  /** If false, a key that returns can take its old position, which saves time and memory. */
+  readonly isOrdered?: boolean;
+  /** Up to this size a deleted key keeps no entry, which is faster for keys that never return. */
+  readonly plainKeys?: number;
+}
+
 /**
  * Not part of the public API. A `Map`, with the same order and live iteration, for a large table in which one key can
  * come and go. V8 leaves a deleted entry in its hash chain until the table is full, so each miss of such a key would walk
@@ -19,9 +26,21 @@ export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
   readonly #map = new Map<Key | Alias<Key, Value>, Value | Alias<Key, Value> | undefined>();
   #size = 0;
   #vacant = 0;
+  readonly #isOrdered: boolean;
+  readonly #plainKeys: number;
+
+  constructor({ isOrdered = true, plainKeys = THRESHOLDS.steadyMapKeys }: SteadyMapOptions = {}) {
+    this.#plainKeys = plainKeys;
+    this.#isOrdered = isOrdered;
+  }
 
   get size(): number {
     return this.#size;
+  }
+
+  /** Whether there is neither a vacant entry nor an alias. */
+  get #isPlain(): boolean {
+    return this.#map.size === this.#size;
   }
 
   has(key: Key): boolean {
@@ -35,6 +54,10 @@ export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
 
   set(key: Key, value: Value): void {
     const map = this.#map;
+    if (this.#isPlain) {
+      this.#size = map.set(key, value).size;
+      return;
+    }
     const found = map.get(key);
     if (found instanceof Alias) {
       found.value = value;
@@ -46,17 +69,25 @@ export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
     if (found !== undefined) return;
     this.#size++;
     if (map.size > entries) return;
+    this.#vacant--;
+    if (!this.#isOrdered) return;
     const alias = new Alias(key, value);
     map.set(key, alias).set(alias, value);
-    this.#vacant--;
   }
 
   delete(key: Key): boolean {
     const map = this.#map;
+    const isSmall = this.#size <= this.#plainKeys;
+    if (isSmall && this.#isPlain) {
+      const existed = map.delete(key);
+      this.#size = map.size;
+      return existed;
+    }
     const found = map.get(key);
     if (found === undefined) return false;
+    this.#size--;
     if (found instanceof Alias) map.delete(found);
-    if (--this.#size < THRESHOLDS.steadyMapKeys) map.delete(key);
+    if (isSmall) map.delete(key);
     else {
       map.set(key, undefined);
       this.#vacant++;
@@ -88,5 +119,37 @@ export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
 
   *values(): Generator<Value, undefined> {
     for (const value of this.#map.values()) if (value !== undefined && !(value instanceof Alias)) yield value;
+  }
+}
+
+/**
+ * Not part of the public API. The `Set` that corresponds to a {@link SteadyMap}.
+ * @internal
+ */
+export class SteadySet<Key> {
+  readonly #map = new SteadyMap<Key, true>();
+
+  get size(): number {
+    return this.#map.size;
+  }
+
+  has(key: Key): boolean {
+    return this.#map.has(key);
+  }
+
+  add(key: Key): void {
+    this.#map.set(key, true);
+  }
+
+  delete(key: Key): boolean {
+    return this.#map.delete(key);
+  }
+
+  clear(): void {
+    this.#map.clear();
+  }
+
+  [Symbol.iterator](): Generator<Key, undefined> {
+    return this.#map.keys();
   }
 }

@@ -1,12 +1,17 @@
+import { SteadyMap } from './steady-map.ts';
 import { THRESHOLDS } from './thresholds.ts';
 
 /**
  * A long-lived map whose entries come and go with each call. It regularly moves to a new `Map`, because an old one would
  * carry each of its values into the old generation (docs/internals/architecture.md#writes-in-flight).
  */
-export class TransientMap<Key, Value> {
-  #map = new Map<Key, Value>();
+export class TransientMap<Key, Value extends NonNullable<unknown>> {
+  #map = this.#newMap();
   #deletions = 0;
+
+  #newMap(): SteadyMap<Key, Value> {
+    return new SteadyMap({ plainKeys: THRESHOLDS.transientMapKeys });
+  }
 
   get size(): number {
     return this.#map.size;
@@ -27,7 +32,9 @@ export class TransientMap<Key, Value> {
   delete(key: Key): boolean {
     if (!this.#map.delete(key)) return false;
     if (++this.#deletions < THRESHOLDS.mapDeletions + 8 * this.#map.size) return true;
-    this.#map = new Map(this.#map);
+    const old = this.#map;
+    this.#map = this.#newMap();
+    for (const [kept, value] of old) this.#map.set(kept, value);
     this.#deletions = 0;
     return true;
   }

@@ -3,6 +3,7 @@ import type { WatchEvent, Watcher } from '../../api/watches.ts';
 import { EventType, type EventTypeCode, Op } from '../../base/model/codes.ts';
 import { compareZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { SteadyMap, SteadySet } from '../../base/util/steady-map.ts';
 import { NO_ZXID } from '../../io/wire/client-replies.ts';
 import {
   type AddWatchRequest,
@@ -67,12 +68,12 @@ export class RemoteWatches implements WatchRegistry {
   #isConnected = false;
   #oneShots: OneShotWatches | null = null;
   /** Paths of one-shot watches on znodes that do not exist yet. */
-  readonly #absent = new Set<string>();
-  readonly #persistent = new Map<string, PersistentWatchSets>();
+  readonly #absent = new SteadySet<string>();
+  readonly #persistent = new SteadyMap<string, PersistentWatchSets>();
   /** Modes that were requested on this connection. */
-  readonly #registered = new Map<string, PersistentMode>();
+  readonly #registered = new SteadyMap<string, PersistentMode>();
   /** Modes that the server has confirmed. Events before the confirmation follow the old mode. */
-  readonly #confirmed = new Map<string, PersistentMode>();
+  readonly #confirmed = new SteadyMap<string, PersistentMode>();
   /** The number of reads in flight that set a one-shot watch, by path. */
   readonly #reading = new Map<string, number>();
   /** The path whose watches are being ended because the server has refused them. */

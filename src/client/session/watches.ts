@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { WatchEvent, Watcher } from '../../api/watches.ts';
 import { EventType, type EventTypeCode } from '../../base/model/codes.ts';
 import { detached } from '../../base/util/bytes.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { outer } from '../../tree/paths.ts';
 import type { WriteListener, ZnodeTree, ZnodeWrite } from '../../tree/tree.ts';
 import { TreeComparison } from '../../tree/tree-comparison.ts';
@@ -128,8 +129,8 @@ export class ListenerSink implements EventSink {
  * and calls each once, however often it was registered.
  */
 export class OneShotWatches extends WatchEntry {
-  readonly data = new Map<string, Watcher[]>();
-  readonly child = new Map<string, Watcher[]>();
+  readonly data = new SteadyMap<string, Watcher[]>();
+  readonly child = new SteadyMap<string, Watcher[]>();
   readonly #failed: ListenerErrors;
 
   constructor(gate: EventGate, failed: ListenerErrors) {
@@ -164,7 +165,7 @@ export class OneShotWatches extends WatchEntry {
   }
 }
 
-function take(from: Map<string, Watcher[]>, path: string, into: Set<Watcher>): void {
+function take(from: SteadyMap<string, Watcher[]>, path: string, into: Set<Watcher>): void {
   const callbacks = from.get(path);
   if (callbacks === undefined) return;
   from.delete(path);

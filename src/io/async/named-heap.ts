@@ -1,3 +1,4 @@
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { Heap } from './heap.ts';
 
 interface Placed<T> {
@@ -8,7 +9,7 @@ interface Placed<T> {
 /** A heap of named items. Adding one and removing one by name take logarithmic time. */
 export class NamedHeap<T extends { readonly name: string }> {
   readonly #heap: Heap<Placed<T>>;
-  readonly #places = new Map<string, Placed<T>>();
+  readonly #places = new SteadyMap<string, Placed<T>>();
   readonly #compare: (a: Placed<T>, b: Placed<T>) => number;
 
   constructor(compare: (a: T, b: T) => number) {

@@ -1,5 +1,6 @@
 import type Long from 'long';
 import { partitionPoint } from '../../base/util/partition-point.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 
 /** A list's record of one znode. */
 export interface ListEntry<Item> {
@@ -14,7 +15,7 @@ export interface ListEntry<Item> {
 
 /** Entries by name, kept sorted so that one change does not re-sort the others. */
 export class SortedEntries<Item> {
-  readonly #byName = new Map<string, ListEntry<Item>>();
+  readonly #byName = new SteadyMap<string, ListEntry<Item>>();
   readonly #sorted: ListEntry<Item>[] = [];
 
   names(): Iterable<string> {

@@ -1,5 +1,6 @@
 import type { WatchEvent } from '../../api/watches.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { SteadySet } from '../../base/util/steady-map.ts';
 import { readNow } from '../runtime/retry.ts';
 import { ChildTracker } from '../runtime/watches/child-tracker.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
@@ -25,7 +26,7 @@ export interface ListingObserver {
  */
 export class ChildCache extends ChildTracker {
   readonly #observer: ListingObserver;
-  readonly #names = new Set<string>();
+  readonly #names = new SteadySet<string>();
   /** Whether the parent is known to exist and to have few children, so that its Stat need not be read first. */
   #isShort = false;
   /** The `cversion` of the last list, plus the events since. */

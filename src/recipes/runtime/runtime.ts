@@ -12,7 +12,7 @@ import { TransientMap } from '../../base/util/transient-map.ts';
 export class Runtime<Source extends object> {
   readonly #source: Source;
   readonly #parts = new Map<object, unknown>();
-  readonly #tables = new Map<object, TransientMap<string, unknown>>();
+  readonly #tables = new Map<object, TransientMap<string, object>>();
 
   constructor(source: Source) {
     this.#source = source;
@@ -25,7 +25,7 @@ export class Runtime<Source extends object> {
   }
 
   /** The session's instances of a class, usually by path. Whoever adds one must delete it when it is unused. */
-  all<Part>(kind: { readonly prototype: Part }): TransientMap<string, Part> {
+  all<Part extends object>(kind: { readonly prototype: Part }): TransientMap<string, Part> {
     return getOrAdd(this.#tables, kind, () => new TransientMap()) as TransientMap<string, Part>;
   }
 }

@@ -1,6 +1,7 @@
 import type { ServerSpec } from '../../api/members.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { type Authentication, laterSecretText } from '../../client/session/authentication.ts';
 import type { TreeEvents } from '../../client/session/tree-events.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
@@ -69,7 +70,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly #events: TreeEvents;
   readonly report: PortReport;
   /** Connections by address. */
-  readonly #counts = new Map<string, number>();
+  readonly #counts = new SteadyMap<string, number>();
   readonly #refusals = new LogThrottle();
   readonly #laterSecrets = new LogThrottle();
   #refused = 0;

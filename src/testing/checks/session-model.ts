@@ -3,6 +3,7 @@ import { Op } from '../../base/model/codes.ts';
 import type { TxnBody, TxnHeader } from '../../base/model/records.ts';
 import { zxidEquals } from '../../base/model/zxid.ts';
 import { LongMap } from '../../base/util/long-map.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { decodeTxn } from '../../io/wire/txn.ts';
 import { type Proposal, RESTORE } from './proposal.ts';
 
@@ -35,7 +36,7 @@ export class SessionModel {
   /** False if a transaction is unknown, so no statement is possible. */
   complete = true;
   readonly #open = new LongMap<SessionSpan>();
-  readonly #alive = new Map<string, EphemeralSpan>();
+  readonly #alive = new SteadyMap<string, EphemeralSpan>();
   #walk: Iterator<EphemeralSpan, undefined> = this.#alive.values();
   /** What each closeSession has removed, by depth. */
   readonly #removed = new Map<number, readonly EphemeralSpan[]>();

@@ -1,3 +1,5 @@
+import { SteadyMap } from '../../base/util/steady-map.ts';
+
 /*
  * The *reserve* is the room above the memory budget (docs/internals/protocol/znodes.md#the-memory-budget). Each kind of
  * write that can use it has an *account*, whose *debt* is what that kind has added. An account has a part that no other
@@ -53,7 +55,7 @@ export interface Charge extends Right {
 
 export class Reserve {
   readonly #debts = Object.fromEntries(ACCOUNTS.map((account) => [account, 0])) as Record<Account, number>;
-  readonly #transients = new Map<string, Charge>();
+  readonly #transients = new SteadyMap<string, Charge>();
   #transientDebt = 0;
   #lastingDebt = 0;
   #bytes = MIN_RESERVE;

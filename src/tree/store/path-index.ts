@@ -1,4 +1,5 @@
 import { allocWords } from '../../base/util/bytes.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { textHash } from '../../base/util/text-hash.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 
@@ -22,7 +23,7 @@ type IsPath = (slot: number, path: string) => boolean;
  * grows. So no insertion waits for a large rehash, and the number of paths is unlimited.
  */
 export class PathIndex {
-  readonly #mapped = new Map<string, number>();
+  readonly #mapped = new SteadyMap<string, number>({ isOrdered: false });
   #maxMapped: number;
   readonly #paged: PagedPaths;
   /** The entries still to migrate from the map to the pages; null as long as the map suffices. */
@@ -58,7 +59,7 @@ export class PathIndex {
         mapped.set(path, slot);
         return true;
       }
-      this.#moving = mapped.entries();
+      this.#moving = mapped[Symbol.iterator]();
     }
     if (mapped.size > 0) {
       if (mapped.has(path)) return false;

@@ -54,6 +54,15 @@ ROW_OFFSETS[NEXT] = 8;
 ROW_OFFSETS[PREVIOUS] = 9;
 ROW_OFFSETS[CRC] = 10;
 
+/**
+ * Not part of the public API. A set of slots that the receiver only reads.
+ * @internal
+ */
+export interface Slots extends Iterable<number> {
+  readonly size: number;
+  has(slot: number): boolean;
+}
+
 /** The offset of a slot's row within its page. */
 const rowOffset = (slot: number): number => (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
 
@@ -444,7 +453,7 @@ export class ZnodeTable {
    * Call it before these leaves are removed. For each parent that a walk has visited, its `onEarly`
    * gets one of the leaves that it has not reached, if there is one.
    */
-  visitEarly(leaves: ReadonlySet<number>): void {
+  visitEarly(leaves: Slots): void {
     for (const { slot, top, onEarly } of this.#walks) {
       if (onEarly === undefined || slot === 0) continue;
       const parents = new Set(Array.from(leaves, (leaf) => this.get(leaf, PARENT)));

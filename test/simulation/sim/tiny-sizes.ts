@@ -34,6 +34,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   fileReadBytes: [300, 2000],
   mapDeletions: [0, 8],
   steadyMapKeys: [0],
+  transientMapKeys: [0],
   portBatchFlushes: [0, 2],
   checksumViewBytes: [0, 64],
   lastCounter: [5, 40, 150],

@@ -1,5 +1,6 @@
 import type { Session } from '../../../api/session.ts';
 import type { WatchEvent } from '../../../api/watches.ts';
+import { SteadyMap } from '../../../base/util/steady-map.ts';
 import type { Clock } from '../../../seams/clock.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import { hasCode, retried } from '../retry.ts';
@@ -45,9 +46,9 @@ export abstract class ChildTracker {
   /** Aborted by {@link stop}, to end the retries of the reads. */
   protected readonly ending = new AbortController();
   /** The outdated znodes whose reads have not been sent, with `isScan`. */
-  readonly #waiting = new Map<string, boolean>();
+  readonly #waiting = new SteadyMap<string, boolean>();
   /** Dequeues from `#waiting`. A new iterator each time would have to skip all deleted entries. */
-  #queue = this.#waiting.entries();
+  #queue = this.#waiting[Symbol.iterator]();
   readonly #pending = new Map<string, PendingRead>();
   #inFlight = 0;
   #stopWatch: (() => void) | undefined;
@@ -177,7 +178,7 @@ export abstract class ChildTracker {
   #fill(): void {
     while (this.#inFlight < MAX_READS && this.#waiting.size > 0 && !this.ending.signal.aborted) {
       const next = this.#queue.next();
-      if (next.done) this.#queue = this.#waiting.entries();
+      if (next.done) this.#queue = this.#waiting[Symbol.iterator]();
       else void this.#send(...next.value);
     }
   }

@@ -2,6 +2,7 @@ import type { Session } from '../../../api/session.ts';
 import type { WatchEvent, Watcher } from '../../../api/watches.ts';
 import type { Stat } from '../../../base/model/records.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { SteadyMap } from '../../../base/util/steady-map.ts';
 import { onEnd, sessionEndedError } from '../../../client/kept/session-state.ts';
 import { abortable } from '../../../io/async/waits.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
@@ -101,15 +102,15 @@ class WatchedState<T> {
 }
 
 class SessionCache {
-  readonly data = new Map<string, WatchedState<ZnodeData>>();
-  readonly stats = new Map<string, WatchedState<{ readonly stat: Stat | null }>>();
-  readonly children = new Map<string, WatchedState<string[]>>();
+  readonly data = new SteadyMap<string, WatchedState<ZnodeData>>();
+  readonly stats = new SteadyMap<string, WatchedState<{ readonly stat: Stat | null }>>();
+  readonly children = new SteadyMap<string, WatchedState<string[]>>();
 }
 
 const cacheOf = (session: Session): SessionCache => runtimeOf(session).one(SessionCache);
 
 function shared<T>(
-  all: Map<string, WatchedState<T>>,
+  all: SteadyMap<string, WatchedState<T>>,
   session: Session,
   path: string,
   read: (watch: Watcher) => Promise<T>,

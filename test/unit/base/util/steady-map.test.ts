@@ -1,15 +1,15 @@
 import { expect, test, vi } from 'vitest';
 import { SteadyMap } from '../../../../src/base/util/steady-map.ts';
+import { TransientMap } from '../../../../src/base/util/transient-map.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import { repeatedDeletions } from '../../../support/table-churn.ts';
 
-function filled(size: number): SteadyMap<number, number> {
-  const map = new SteadyMap<number, number>();
+function filled(size: number, map = new SteadyMap<number, number>()): SteadyMap<number, number> {
   for (let key = 0; key < size; key++) map.set(key, key);
   return map;
 }
 
-test.each([10, 130, 400])('it answers as a Map does, also to iterators that run during changes of %i keys', (count) => {
+test.each([10, 260, 600])('it answers as a Map does, also to iterators that run during changes of %i keys', (count) => {
   const chance = new Chance(count, 'steady map');
   const keys = Array.from({ length: count }, (_, key) => key);
   const [steady, plain] = [new SteadyMap<number, number>(), new Map<number, number>()].map((map) => {
@@ -41,8 +41,32 @@ test.each([1, 100, 2000])('%i keys that come and go leave few dead entries in a 
   expect(deletions).toBeLessThan(2);
 });
 
+test('without an order it has the same keys, and one entry for each', () => {
+  const spy = vi.spyOn(Map.prototype, 'set');
+  const map = filled(1000, new SteadyMap({ isOrdered: false }));
+  const table = spy.mock.contexts[0] as Map<number, number>;
+  spy.mockRestore();
+  for (let key = 0; key < 1000; key++) {
+    map.delete(key);
+    map.set(key, -key);
+  }
+  expect([map.size, table.size, map.get(7), new Set(map.keys()).size]).toEqual([1000, 1000, -7, 1000]);
+});
+
+test('a key that comes and goes in a large TransientMap leaves no dead entries either', async () => {
+  const map = new TransientMap<number, number>();
+  for (let key = 0; key < 5000; key++) map.set(key, key);
+  const deletions = await repeatedDeletions(() => {
+    for (let step = 0; step < 50_000; step++) {
+      map.set(-1, step);
+      map.delete(-1);
+    }
+  });
+  expect([deletions, map.size, map.get(7)]).toEqual([1, 5000, 7]);
+});
+
 test('it keeps deleted keys only in proportion to its size', () => {
-  const spy = vi.spyOn(Map.prototype, 'get');
+  const spy = vi.spyOn(Map.prototype, 'set');
   const map = filled(1000);
   const table = spy.mock.contexts[0] as Map<number, number>;
   spy.mockRestore();
