@@ -86,9 +86,12 @@ export class ZnodeTable {
   readonly #largeParents = new Set<number>();
   /**
    * The names of the children of the last of those that was listed, until they change. Many callers list one znode at
-   * the same moment, and a copy is far cheaper than a walk.
+   * the same moment, and a copy is far cheaper than a walk. All lists share one holder, because the target of each
+   * `WeakRef` stays alive until the current job ends.
    */
-  #listed: { readonly slot: number; readonly names: WeakRef<string[]> } | undefined;
+  #listed: WeakRef<{ names: string[] }> | undefined;
+  /** The parent of those names; 0 if they are outdated. */
+  #listedSlot = 0;
   #end = 1;
   /** The head of the free list of slots, chained by NEXT. */
   #free = 0;
@@ -337,7 +340,7 @@ export class ZnodeTable {
     this.set(slot, NEXT, first);
     if (first !== 0) this.set(first, PREVIOUS, slot);
     page[at + FIRST_CHILD] = slot;
-    if (this.#listed?.slot === parent) this.#listed = undefined;
+    if (this.#listedSlot === parent) this.#listedSlot = 0;
     if (++page[at + CHILDREN] === MANY_CHILDREN) this.#largeParents.add(parent);
     this.#countAbove(slot, 1, this.dataLength(slot));
   }
@@ -389,7 +392,7 @@ export class ZnodeTable {
     const page = this.stats.page(row);
     const at = this.stats.at(row);
     if (previous === 0) page[at + FIRST_CHILD] = next;
-    if (this.#listed?.slot === parent) this.#listed = undefined;
+    if (this.#listedSlot === parent) this.#listedSlot = 0;
     if (page[at + CHILDREN]-- === MANY_CHILDREN) this.#largeParents.delete(parent);
   }
 
@@ -413,11 +416,11 @@ export class ZnodeTable {
   /** Names of the children, oldest first. */
   childNames(slot: number): string[] {
     if (this.get(slot, CHILDREN) < MANY_CHILDREN) return this.#walkNames(slot);
-    const cached = this.#listed?.slot === slot ? this.#listed.names.deref() : undefined;
-    if (cached !== undefined) return cached.slice();
-    const names = this.#walkNames(slot);
-    this.#listed = { slot, names: new WeakRef(names) };
-    return names.slice();
+    let listed = this.#listed?.deref();
+    if (listed === undefined) this.#listed = new WeakRef((listed = { names: this.#walkNames(slot) }));
+    else if (this.#listedSlot !== slot) listed.names = this.#walkNames(slot);
+    this.#listedSlot = slot;
+    return listed.names.slice();
   }
 
   #walkNames(slot: number): string[] {
