@@ -25,17 +25,19 @@ type IsPath = (slot: number, path: string) => boolean;
 export class PathIndex {
   readonly #mapped = new SteadyMap<string, number>({ isOrdered: false });
   #maxMapped: number;
-  readonly #paged: PagedPaths;
-  /** The entries still to migrate from the map to the pages; null as long as the map suffices. */
-  #moving: IterableIterator<[string, number]> | null = null;
+  readonly #isPath: IsPath;
+  /** Null as long as the map suffices. */
+  #paged: PagedPaths | null = null;
+  /** The entries still to migrate from the map to the pages. */
+  readonly #moving = this.#mapped[Symbol.iterator]();
 
   constructor(isPath: IsPath, mapped = THRESHOLDS.largeTree) {
     this.#maxMapped = mapped;
-    this.#paged = new PagedPaths(isPath);
+    this.#isPath = isPath;
   }
 
   get size(): number {
-    return this.#mapped.size + this.#paged.size;
+    return this.#mapped.size + (this.#paged?.size ?? 0);
   }
 
   /** Starts the migration to pages now. */
@@ -45,7 +47,7 @@ export class PathIndex {
 
   /** The slot of `path`, 0 when there is none. */
   find(path: string): number {
-    if (this.#moving === null) return this.#mapped.get(path) ?? 0;
+    if (this.#paged === null) return this.#mapped.get(path) ?? 0;
     const slot = this.#paged.find(path);
     return slot !== 0 || this.#mapped.size === 0 ? slot : (this.#mapped.get(path) ?? 0);
   }
@@ -53,18 +55,18 @@ export class PathIndex {
   /** Adds a path. Returns false and changes nothing if it already exists. */
   add(path: string, slot: number): boolean {
     const mapped = this.#mapped;
-    if (this.#moving === null) {
+    if (this.#paged === null) {
       if (mapped.size < this.#maxMapped) {
         if (mapped.has(path)) return false;
         mapped.set(path, slot);
         return true;
       }
-      this.#moving = mapped[Symbol.iterator]();
+      this.#paged = new PagedPaths(this.#isPath);
     }
     if (mapped.size > 0) {
       if (mapped.has(path)) return false;
       // Migrate before adding the new path: migrated paths might be compared with it, and its znode has no path yet.
-      this.#move(this.#moving);
+      this.#move(this.#paged);
     }
     return this.#paged.add(textHash(path), slot, path);
   }
@@ -74,21 +76,21 @@ export class PathIndex {
    * new, or if not all paths are in pages.
    */
   addHashed(hash: number, slot: number): boolean {
-    return this.#moving !== null && this.#mapped.size === 0 && this.#paged.add(hash, slot, null);
+    return this.#paged !== null && this.#mapped.size === 0 && this.#paged.add(hash, slot, null);
   }
 
-  #move(left: IterableIterator<[string, number]>): void {
+  #move(paged: PagedPaths): void {
     for (let i = 0; i < MIGRATED_PER_ADD; i++) {
-      const next = left.next();
+      const next = this.#moving.next();
       if (next.done === true) return;
       const [path, slot] = next.value;
       this.#mapped.delete(path);
-      this.#paged.add(textHash(path), slot, path);
+      paged.add(textHash(path), slot, path);
     }
   }
 
   remove(path: string, slot: number): void {
-    if (!this.#mapped.delete(path)) this.#paged.remove(path, slot);
+    if (!this.#mapped.delete(path)) this.#paged?.remove(path, slot);
   }
 }
 

@@ -1,5 +1,4 @@
-import { allocWords } from '../../base/util/bytes.ts';
-import { PAGE_BITS, PAGE_ROWS } from './column.ts';
+import { makeRoom, PAGE_BITS, PAGE_ROWS } from './column.ts';
 import { STAT_WORDS } from './row.ts';
 
 /*
@@ -22,7 +21,7 @@ export class StatTable {
   /** The head of the free list. The first word of each deleted row links to the next. */
   #free = 0;
 
-  /** The page that holds a row, which begins at {@link at}. */
+  /** The page that holds a row, which begins at {@link at}. It is valid until the next {@link add}. */
   page(row: number): Int32Array {
     return this.#pages[row >>> PAGE_BITS];
   }
@@ -36,7 +35,7 @@ export class StatTable {
     let row = this.#free;
     if (row === 0) {
       row = this.#length++;
-      if (row >>> PAGE_BITS >= this.#pages.length) this.#pages.push(allocWords(PAGE_ROWS * ROW_WORDS));
+      makeRoom(this.#pages, row, ROW_WORDS);
     } else {
       this.#free = this.page(row)[this.at(row)];
     }

@@ -2,10 +2,10 @@ import type Long from 'long';
 import type { EncodedZnode } from '../../base/model/encoded-znode.ts';
 import type { Stat, StoredStat } from '../../base/model/records.ts';
 import { zxidEquals } from '../../base/model/zxid.ts';
-import { allocWords, type Octets } from '../../base/util/bytes.ts';
+import type { Octets } from '../../base/util/bytes.ts';
 import { asciiHash } from '../../base/util/text-hash.ts';
 import { AS_CREATED, ZnodeData } from '../znode-data.ts';
-import { PAGE_BITS, PAGE_ROWS } from './column.ts';
+import { makeRoom, PAGE_BITS, PAGE_ROWS } from './column.ts';
 import { PathIndex } from './path-index.ts';
 import {
   created,
@@ -327,8 +327,7 @@ export class ZnodeTable {
 
   /** Adds capacity for one more slot. */
   #grow(): void {
-    if (this.#end >>> PAGE_BITS >= this.#pages.length) this.#pages.push(allocWords(PAGE_ROWS * ROW_WORDS));
-    this.#end++;
+    makeRoom(this.#pages, this.#end++, ROW_WORDS);
   }
 
   #link(slot: number, parent: number): void {

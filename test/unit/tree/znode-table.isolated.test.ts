@@ -23,3 +23,10 @@ it('keeps only the last of the lists of children that one job has asked for', ()
   // One list takes 400 kB.
   expect(liveHeap() - before).toBeLessThan(4_000_000);
 });
+
+it.each([0, 1, 100])('a table of %i znodes allocates memory in proportion to them', (count) => {
+  const before = process.memoryUsage().arrayBuffers;
+  const tables = Array.from({ length: 100 }, () => new ZnodeTable());
+  for (const table of tables) for (let i = 0; i < count; i++) table.change(table.insert(`/${i}`, 0, null));
+  expect((process.memoryUsage().arrayBuffers - before) / tables.length).toBeLessThan(8000 + 500 * count);
+});
