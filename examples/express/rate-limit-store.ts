@@ -34,7 +34,7 @@ export async function openRateLimitStore(node: EnsembleNode, path = '/hits'): Pr
     async increment(key) {
       const hash = hashOf(key);
       // Only the first hit of a window sets the deadline.
-      return infoOf(hash, await hits.update(hash, (count = 0) => count + 1, { ttl, keepTtl: true, timeout }));
+      return infoOf(hash, await hits.increment(hash, 1, { ttl, keepTtl: true, timeout }));
     },
     decrement: async (key) => void (await hits.update(hashOf(key), (count) => count && count - 1, { timeout })),
     async get(key) {

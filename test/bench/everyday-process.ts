@@ -67,7 +67,9 @@ async function useFleet(options: FleetOptions): Promise<void> {
   );
   await session.set('/locks', '');
   lockParents = () => node.tree.exists('/locks')!.numChildren;
-  const increment = (key: string): Promise<number> => counts.update(key, (count = 0) => count + 1);
+  const update = (key: string): Promise<number> => counts.update(key, (count = 0) => count + 1);
+  // An earlier release, which `--against` can name, lacks the method.
+  const increment = 'increment' in counts ? (key: string) => counts.increment(key) : update;
   transactions = () => node.tree.lastZxid.low;
   operations = {
     get: () => found(values.get(keyBelow(KEYS))),
@@ -76,8 +78,8 @@ async function useFleet(options: FleetOptions): Promise<void> {
     expiring: () => expiring.set(keyBelow(KEYS), VALUE, { ttl: TTL }),
     hot: () => increment('hot'),
     spread: () => increment(keyBelow(100)),
-    hotSwap: () => increment('hot'),
-    spreadSwap: () => increment(keyBelow(100)),
+    hotSwap: () => update('hot'),
+    spreadSwap: () => update(keyBelow(100)),
     lock: () => new Lock(session, `/locks/${keyBelow(1e9)}`).run(() => {}),
     job: () => jobs.put(VALUE),
     order: () => orders.put(keyBelow(KEYS)),

@@ -4,6 +4,7 @@ import { deadlineIn } from '../../base/model/recipe-names.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { detached, type Octets } from '../../base/util/bytes.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -15,9 +16,10 @@ import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { type Codec, isPlainJson, octetsDecoder, undecodable } from '../values/codecs.ts';
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
-import { type Binary, immutable, readable, thawed } from './immutable.ts';
+import { type Binary, frozenJson, immutable, readable, thawed } from './immutable.ts';
 import type { MapLayout } from './layout.ts';
 import { MapMemory } from './memory-guards.ts';
+import { UnreadableEntries } from './unreadable-entries.ts';
 
 /** The change of one key of a {@link SharedMap}. */
 export interface MapChange<T> {
@@ -66,6 +68,8 @@ class Entry<T> implements Revision {
   objects = 0;
   /** Undefined if it cannot be decoded. */
   stored: T | Binary<T> | undefined;
+  /** The data of a large value that expires, so that a renewal need not decode it. The tree has the same string. */
+  octets: Octets | undefined;
   /** What a read finds. The entry stands for a value that has a deadline, so that reads of all others need no clock. */
   slot: Slot<T>;
   /** Its expiry znode, whether that applies or not. */
@@ -110,19 +114,19 @@ export class Contents<T> {
   readonly time: TimeEstimate;
   readonly memory = new MapMemory();
   /** Includes the keys that have expired and are not deleted yet. */
-  readonly #entries = new Map<string, Entry<T>>();
+  readonly #entries = new SteadyMap<string, Entry<T>>();
   /** How many of them have a value. */
   #valueCount = 0;
   readonly #expiring = new ExpiryCounts<Expiry>();
   /** Of all expiry znodes, including those that no longer apply. */
   readonly deadlines = new Deadlines((key) => this.expiries.get(key)!.deadline);
-  readonly unreadable = new Map<string, ZabError>();
+  readonly unreadable = new UnreadableEntries();
   /** The last values of the keys that have become unreadable. The changes skip that state, and continue from these. */
   readonly #lastValues = new Map<string, T | Binary<T> | undefined>();
   /** Of all entries, including those that cannot be decoded. A revision changes with its entry. */
-  readonly revisions: ReadonlyMap<string, Revision> = this.#entries;
+  readonly revisions: Pick<ReadonlyMap<string, Revision>, 'get' | 'has'> = this.#entries;
   /** The expiry znodes that have no entry. */
-  readonly #orphans = new Map<string, Expiry>();
+  readonly #orphans = new SteadyMap<string, Expiry>();
   /** All expiry znodes, whether they apply or not. */
   readonly expiries: Pick<ReadonlyMap<string, Expiry>, 'get' | 'has'> = {
     get: (key) => this.#entries.get(key)?.expiry ?? this.#orphans.get(key),
@@ -355,9 +359,14 @@ export class Contents<T> {
     entry.pending = undefined;
     if (write?.version === entry.version && isSame(entry.stamp, write)) return;
     const previous = entry.stored;
-    entry.stored = undefined;
-    this.memory.add(entry, -1);
-    entry.data = entry.objects = 0;
+    const isRenewal = previous !== undefined && write !== null && write.data === entry.octets;
+    const isRetained = entry.expiry !== undefined && (write?.data?.length ?? 0) > THRESHOLDS.slabRecordBytes;
+    entry.octets = isRetained ? write!.data! : undefined;
+    if (!isRenewal) {
+      entry.stored = undefined;
+      this.memory.add(entry, -1);
+      entry.data = entry.objects = 0;
+    }
     if (write === null) {
       if (this.unreadable.get(key)?.code === 'MARSHALLING_ERROR') this.unreadable.delete(key);
       this.#entries.delete(key);
@@ -368,7 +377,7 @@ export class Contents<T> {
       entry.stamp = this.#lastStamp;
       entry.version = write.version;
       try {
-        entry.stored = this.#decoded(write.data, entry);
+        if (!isRenewal) entry.stored = this.#decoded(write.data, entry);
       } catch (cause) {
         const error = undecodable(this.#layout.entryOf(key), cause);
         this.unreadable.set(key, error);
@@ -406,7 +415,7 @@ export class Contents<T> {
   #decoded(data: Octets | null, entry: Entry<T>): T | Binary<T> {
     const value = this.#decode(data ?? ('' as Octets));
     const size = { data: entry.key.length, objects: ENTRY_BYTES, isOpaque: false };
-    const stored = immutable(value, size);
+    const stored = this.#isPlainJson ? frozenJson(value, size) : immutable(value, size);
     entry.data = size.data;
     entry.objects = size.objects + (size.isOpaque ? OPAQUE_FACTOR * Math.max(0, (data?.length ?? 0) - size.data) : 0);
     this.memory.add(entry, 1);

@@ -76,6 +76,19 @@ export function immutable<T>(value: T, size: ValueSize = { data: 0, objects: 0, 
   return copier === undefined ? value : new Binary(copier as () => T);
 }
 
+/** {@link immutable} for what `JSON.parse` has returned, which has neither cycles, classes nor binary data. */
+export function frozenJson<T>(value: T, size: ValueSize, depth = 0): T {
+  count(value, size);
+  if (typeof value !== 'object' || value === null) return value;
+  if (depth > MAX_JSON_DEPTH) {
+    size.isOpaque = true;
+    return value;
+  }
+  if (Array.isArray(value)) for (let i = 0; i < value.length; i++) frozenJson(value[i], size, depth + 1);
+  else for (const name in value) if (Object.hasOwn(value, name)) frozenJson(value[name], size, depth + 1);
+  return Object.freeze(value);
+}
+
 export const readable = <T>(stored: T | Binary<T>): T => (stored instanceof Binary ? stored.copy() : stored);
 
 /** A copy of parsed JSON that is not frozen. This is several times as fast as parsing it again. */

@@ -1,10 +1,43 @@
 import { ZabError } from '../../base/model/errors.ts';
 import type { MemoryAccount, Size } from '../../base/util/memory-account.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { countTraffic } from '../../base/util/traffic.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import { onAbort } from '../../io/async/abort.ts';
+
+/** The most maps of one path that a node or a session can have open. Each has its own copy, and decodes every write. */
+const MAX_COPIES = 100;
+const OPEN_ONCE = 'Open the map once and share it, or close each one after its use';
+
+/** Counts the open maps of a node or a session, by path. Those that are still loading do not count. */
+export class OpenMaps {
+  readonly #counts = new SteadyMap<string, number>();
+
+  /** Returns how many maps of `path` are open. Throws OVERLOADED if there must be no other. */
+  admit(path: string): number {
+    const count = this.#counts.get(path) ?? 0;
+    if (count < MAX_COPIES) return count;
+    const why = `the map was not opened, because it is already open ${count} times, each with a copy of all entries`;
+    throw new ZabError('OVERLOADED', `OVERLOADED ${path}: ${why}. ${OPEN_ONCE}`, 'not-done', path);
+  }
+
+  /** Counts a map until `closing` is aborted. */
+  add(path: string, closing: AbortSignal): void {
+    this.#change(path, 1);
+    onAbort(closing, () => this.#change(path, -1));
+  }
+
+  #change(path: string, by: number): void {
+    const count = (this.#counts.get(path) ?? 0) + by;
+    if (count === 0) this.#counts.delete(path);
+    else this.#counts.set(path, count);
+  }
+}
 
 /** The estimated memory of one map's entries, which counts in its node's account while the map is open. */
 export class MapMemory {
+  /** How many other maps of the same path were open when this one began to load. */
+  copies = 0;
   readonly #size: Size = { data: 0, objects: 0 };
   #account: MemoryAccount | undefined;
 
@@ -28,10 +61,14 @@ export class MapMemory {
 
   /** Throws QUOTA_EXCEEDED if there is no memory to load more than the `entries` of the map at `path`. */
   checkRoom(path: string, entries: number): void {
-    if (!this.#account?.isLarge(this.#size) || !this.#account.memory?.isExhausted()) return;
+    const all = { data: this.#size.data * (this.copies + 1), objects: this.#size.objects * (this.copies + 1) };
+    if (!this.#account?.isLarge(all) || !this.#account.memory?.isExhausted()) return;
     const progress = `it was nearly used up after ${entries} entries`;
     const why = `the map was not opened, because its decoded values do not fit into the memory of this process: ${progress}`;
-    const remedy = 'Give the process more memory, or delete entries through a session';
+    const remedy =
+      this.copies > 0
+        ? `The map is already open. ${OPEN_ONCE}`
+        : 'Give the process more memory, or delete entries through a session';
     throw new ZabError('QUOTA_EXCEEDED', `QUOTA_EXCEEDED ${path}: ${why}. ${remedy}`, 'not-done', path);
   }
 

@@ -23,6 +23,7 @@ import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { recipePath } from '../runtime/options.ts';
 import { synced } from '../runtime/retry.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
 import { timeOf } from '../runtime/time.ts';
 import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
@@ -34,7 +35,7 @@ import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
 import { checkKey, MapLayout } from './layout.ts';
-import { checkRoomForResult } from './memory-guards.ts';
+import { checkRoomForResult, OpenMaps } from './memory-guards.ts';
 import type { MapCall, MapWrite } from './planner.ts';
 import { MapPlanner } from './planner.ts';
 import { PutAnswers } from './put-answers.ts';
@@ -149,7 +150,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * Opens the map at `path`, and resolves when it has every entry that was committed before the call. Given a node or
    * `node.session`, it reads that node's tree and writes through `node.session`. With a `KeptSession` it survives
    * session expiry; with a plain session it stops when the session ends. Rejects with QUOTA_EXCEEDED if the values do
-   * not fit into the memory.
+   * not fit into the memory. Each open map has its own copy of the entries, so a node or a session can have one path open
+   * only 100 times, and then gets OVERLOADED.
    */
   static async open<T, Input = T>(
     source: EnsembleNode | Session | KeptSession,
@@ -158,8 +160,11 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   ): Promise<SharedMap<T, Input>> {
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a node or a session');
     const map = new this(source, path, checkOptions(MAP_USAGES.open, options, path));
+    const others = runtimeOf(nodeOf(source) ?? source).one(OpenMaps);
     try {
+      map.#contents.memory.copies = others.admit(map.path);
       await withWaitOptions({ ...map.#subject, usage: MAP_USAGES.open }, options, ({ signal }) => map.#load(signal));
+      others.add(map.path, map.#closing.signal);
       return map;
     } catch (error) {
       await map.close();
@@ -261,7 +266,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   /** A snapshot of the entries whose values cannot be read, with their errors: MARSHALLING_ERROR or NO_AUTH. */
   get unreadable(): ReadonlyMap<string, ZabError> {
-    return new Map(this.#contents.unreadable);
+    return this.#contents.unreadable.snapshot;
   }
 
   /** Whether the map is receiving changes. While this is false, it serves its last state. */

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from 'zab-ensemble';
-import { int, Lock, Queue, SharedMap } from 'zab-ensemble/recipes';
+import { Counter, int, Lock, Queue, SharedMap } from 'zab-ensemble/recipes';
 import type { Member } from './members.ts';
 import { MixedEnsemble } from './mixed.ts';
 
@@ -38,6 +38,17 @@ test.for([
   const expected = Array.from({ length: 3 * ROUNDS }, (_, i) => i + 1);
   for (const results of counts) expect(results.sort((a, b) => a - b)).toEqual(expected);
 
+  const counters = sessions.map((session) => new Counter(session, '/counter'));
+  for (const add of [(i) => maps[i].increment('hits', 1, { ttl: 600_000, keepTtl: true }), (i) => counters[i].add()]) {
+    const sums: number[] = [];
+    const loop = async (i: number): Promise<void> => {
+      for (let round = 0; round < ROUNDS; round++) sums.push(await add(i));
+    };
+    await Promise.all([0, 1, 2].map(loop));
+    expect(sums.sort((a, b) => a - b)).toEqual(expected);
+  }
+  for (const map of maps) expect(map.ttlOf('hits')).toBeLessThanOrEqual(600_000);
+
   const jobs = Array.from({ length: 200 }, (_, i) => i);
   const queues = sessions.map((session) => new Queue(session, '/jobs', { codec: int }));
   await Promise.all(jobs.map((job) => queues[0].put(job)));
@@ -61,6 +72,7 @@ test.for([
   await ensemble.equalTrees();
   const [apache] = apaches;
   expect([hasLogged(apache, ' sections '), hasLogged(apache, ' refused ')]).toEqual([true, leader === 'ours']);
+  expect(hasLogged(apache, ' counted ')).toBe(leader === 'ours');
   expect(await apache.fourLetter('mntr')).toMatch(/^zk_digest_mismatches_count\t0$/m);
   // The restart replays the log.
   await apache.kill();

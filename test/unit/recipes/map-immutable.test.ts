@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { immutable } from '../../../src/recipes/map/immutable.ts';
+import { frozenJson, immutable } from '../../../src/recipes/map/immutable.ts';
 
 it('leaves instances of classes alone, with all that they refer to', () => {
   const locale = { cache: {} };
@@ -20,3 +20,16 @@ it('freezes objects without a prototype, and those of another realm', () => {
   immutable(value);
   expect([...value, value[1].list[0]].every((object) => Object.isFrozen(object))).toBe(true);
 });
+
+it.each(['{"a":[1,"two",{"b":null}],"__proto__":{"c":[[]]}}', '"text"', `${'['.repeat(5000)}${']'.repeat(5000)}`])(
+  'parsed JSON is frozen and counted like any other value (%#)',
+  (text) => {
+    const [fast, general] = [frozenJson, immutable].map((freeze) => {
+      const size = { data: 0, objects: 0, isOpaque: false };
+      const all = [freeze(JSON.parse(text), size)];
+      for (const value of all) if (typeof value === 'object' && value !== null) all.push(...Object.values(value));
+      return [size, all.map((value) => Object.isFrozen(value))];
+    });
+    expect(fast).toEqual(general);
+  },
+);

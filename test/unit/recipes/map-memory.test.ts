@@ -58,3 +58,48 @@ test.each([
   await SharedMap.open(node, '/map', { codec: text });
   expect(collect.mock.calls).toEqual(calls);
 });
+
+test.each(['node', 'session'])('a %s refuses another copy of a map that it has open 100 times', async (kind) => {
+  await using node = await createEnsembleNode({ storage: memoryStorage() });
+  const source = kind === 'node' ? node : await node.openSession();
+  const open = (path = '/map') => SharedMap.open(source, path, { codec: text });
+  // A burst of short uses is no leak.
+  await Promise.all(Array.from({ length: 150 }, () => open().then((map) => map.close())));
+  const maps = [];
+  while (maps.length < 100) maps.push(await open());
+  const message = expect.stringContaining('already open 100 times');
+  await expect(open()).rejects.toMatchObject({ code: 'OVERLOADED', outcome: 'not-done', message });
+  await open('/other');
+  await Promise.all([maps[0].close(), maps[0].close()]);
+  await open();
+  await expect(open()).rejects.toThrow('Open the map once');
+});
+
+test('the copies of a small map are refused together when the memory is exhausted', async () => {
+  await using node = await createEnsembleNode({ storage: memoryStorage() });
+  const { account } = internalsOf(node.session);
+  using _spy = vi.spyOn(account.memory, 'isExhausted').mockReturnValue(true);
+  vi.spyOn(account, 'isLarge').mockImplementation(({ data }) => data > 500_000);
+  for (let i = 0; i < 20; i++) await node.session.set(`/map/k${i}`, LONG);
+  const open = () => SharedMap.open(node, '/map', { codec: text });
+  for (let i = 0; i < 3; i++) await open();
+  await expect(open()).rejects.toThrow(/QUOTA_EXCEEDED.*The map is already open/);
+});
+
+test.each(['node', 'session'])('a renewal does not decode a large value again on a %s', async (kind) => {
+  await using node = await createEnsembleNode({ storage: memoryStorage() });
+  const { maps } = internalsOf(node.session).account;
+  const decode = vi.fn(text.decode);
+  const source = kind === 'node' ? node : await node.openSession();
+  const map = await SharedMap.open(source, '/map', { codec: { encode: text.encode, decode } });
+  await map.set('key', LONG, { ttl: 60_000 });
+  const [version, used] = [map.versionOf('key'), { ...maps }];
+  decode.mockClear();
+  for (const ttl of [600_000, 6_000_000]) await map.expire('key', ttl);
+  expect([decode.mock.calls.length, map.get('key'), map.ttlOf('key') > 600_000, maps]).toEqual([0, LONG, true, used]);
+  expect(map.versionOf('key')).not.toBe(version);
+  await map.set('key', LONG.toUpperCase(), { ttl: 60_000 });
+  expect(map.get('key')).toBe(LONG.toUpperCase());
+  await map.delete('key');
+  expect(maps).toEqual(NOTHING);
+});

@@ -75,3 +75,14 @@ it('an entry that the session may not read exists until it is deleted', async ()
   for (const map of [old, late]) expect([map.has('ada'), map.size, map.unreadable.size]).toEqual([false, 1, 0]);
   expect(changes).toEqual([['ada', 'spam', undefined]]);
 });
+
+it('the snapshot of the unreadable entries is copied only after a change', async () => {
+  const { old, next, written } = await deployment('node');
+  const none = old.unreadable;
+  await written(next.set('ada', 'fraud'));
+  const one = old.unreadable;
+  await written(next.set('bob', 'abuse'));
+  expect(old.unreadable).toBe(one);
+  await written(next.delete('ada'));
+  expect([none.size, [...one.keys()], old.unreadable.size]).toEqual([0, ['ada'], 0]);
+});

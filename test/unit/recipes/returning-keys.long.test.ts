@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
+import { int, SharedMap } from 'zab-ensemble/recipes';
 import { repeatedDeletions } from '../../support/table-churn.ts';
 import { numbered, QueueBed } from './queue-bed.ts';
 
@@ -60,6 +61,16 @@ it('a session gains and loses its only ephemeral znode and its only watch among 
     await session.exists('/flag', { watch: ignore });
     await session.create('/flag', '', { mode: 'ephemeral' });
     await session.delete('/flag');
+  });
+});
+
+it.each(SESSIONS)('a key is absent or comes and goes in a large map, %s', async (_, open) => {
+  const map = await run(SharedMap.open(await open(), '/map', { codec: int }));
+  await run(Promise.all(OTHERS.map((key) => map.set(key, 1, { ttl: 600_000 }))));
+  await expectSteady(async () => {
+    await map.transaction((tx) => tx.get('paused') ?? tx.set('0', 2));
+    await map.increment('flag', 1, { ttl: 60_000 });
+    await map.delete('flag');
   });
 });
 
