@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../../src/index.ts';
 import { IDENTITY_FILE } from '../../../src/io/storage/layout.ts';
+import { Counter, int, SharedMap } from '../../../src/recipes/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { networkNamespace } from '../../support/namespace.ts';
 import { some } from '../../support/thorough.ts';
@@ -33,11 +34,13 @@ beforeAll(async () => {
 });
 
 /**
- * Clients that create znodes without a pause. Any error but a lost connection fails the test, so their sessions must
+ * Clients that create znodes and count without a pause. Any error but a lost connection fails the test, so their sessions must
  * last.
  */
 class Writers {
   readonly acknowledged: string[] = [];
+  /** The results of the increments of a map's key, and those of a counter. */
+  readonly sums: [number[], number[]] = [[], []];
   readonly #running: Promise<unknown>;
   #isStopped = false;
 
@@ -46,7 +49,10 @@ class Writers {
   }
 
   async #write(session: Session, prefix: string): Promise<void> {
+    const [map, counter] = [await SharedMap.open(session, '/hits', { codec: int }), new Counter(session, '/counter')];
     for (let n = 0; !this.#isStopped; n++) {
+      const adding = [map.increment('key', 1, { ttl: 3_600_000, keepTtl: true }), counter.add()];
+      for (const [i, sum] of (await Promise.all(adding)).entries()) this.sums[i].push(sum);
       try {
         await session.ready();
         this.acknowledged.push((await session.create(`${prefix}${n}`, 'data')).path);
@@ -119,6 +125,7 @@ test.for([
     for (const { ensembleId } of nodes) identities.add(ensembleId);
   }
   await writers.stop();
+  for (const sums of writers.sums) expect(sums.toSorted((a, b) => a - b)).toEqual(sums.map((_, i) => i + 1));
 
   await Promise.all(nodes.map((node) => node.sync()));
   const trees = nodes.map(treeOf);
