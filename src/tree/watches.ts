@@ -40,12 +40,51 @@ export interface WatchLists {
 export type Deliver<W> = (watcher: W, type: EventTypeCode, path: string) => void;
 
 /**
+ * The watchers of one path with their modes, oldest first. Most paths have one, such as the parent of each lock that was
+ * used recently, and it needs no table.
+ */
+class PathWatchers<W extends object> {
+  #first: W | undefined;
+  #firstModes = 0;
+  #others: SteadyMap<W, number> | undefined;
+
+  get isEmpty(): boolean {
+    return this.#first === undefined && this.#others === undefined;
+  }
+
+  modesOf(watcher: W): number {
+    return watcher === this.#first ? this.#firstModes : (this.#others?.get(watcher) ?? 0);
+  }
+
+  /** Without modes the watcher is removed. */
+  set(watcher: W, modes: number): void {
+    if (watcher === this.#first || this.isEmpty) {
+      this.#first = modes === 0 ? undefined : watcher;
+      this.#firstModes = modes;
+    } else if (modes !== 0) (this.#others ??= new SteadyMap()).set(watcher, modes);
+    else if (this.#others?.delete(watcher) && this.#others.size === 0) this.#others = undefined;
+  }
+
+  /** The watchers that have any of the `wanted` modes. `visit` gets each of them, and can change its modes. */
+  having(wanted: number, visit?: (watcher: W, modes: number) => void): W[] {
+    const found = (this.#firstModes & wanted) === 0 ? [] : [this.#first!];
+    if (found.length > 0) visit?.(found[0], this.#firstModes);
+    this.#others?.forEach((modes, watcher) => {
+      if ((modes & wanted) === 0) return;
+      found.push(watcher);
+      visit?.(watcher, modes);
+    });
+    return found;
+  }
+}
+
+/**
  * Tracks which watchers watch which znodes (docs/internals/protocol/watches.md). A watcher is a session's connection;
  * the table compares watchers by identity. Modes are independent: a watcher can hold a one-shot and both persistent
  * watches on a path and still gets one event per trigger. Paths are as clients write them; "/" is the root.
  */
 export class WatchTable<W extends object> {
-  readonly #byPath = new SteadyMap<string, SteadyMap<W, number>>();
+  readonly #byPath = new SteadyMap<string, PathWatchers<W>>();
   readonly #byWatcher = new SteadyMap<W, SteadySet<string>>();
   /** The number of recursive watches by the length of their paths. An event looks up only such ancestors. */
   readonly #recursive = new Map<number, number>();
@@ -81,23 +120,20 @@ export class WatchTable<W extends object> {
 
   #add(path: string, watcher: W, mode: number): void {
     const key = outer(path);
-    const watchers = getOrAdd(this.#byPath, key, () => new SteadyMap());
+    const watchers = getOrAdd(this.#byPath, key, () => new PathWatchers());
     const paths = getOrAdd(this.#byWatcher, watcher, () => new SteadySet());
     paths.add(key);
-    this.#setModes(key, watchers, watcher, (watchers.get(watcher) ?? 0) | mode);
+    this.#setModes(key, watchers, watcher, watchers.modesOf(watcher) | mode);
   }
 
   /** Every change to a watcher's modes goes through here, so that the counts stay correct. */
-  #setModes(path: string, watchers: SteadyMap<W, number>, watcher: W, modes: number): void {
-    const before = watchers.get(watcher) ?? 0;
+  #setModes(path: string, watchers: PathWatchers<W>, watcher: W, modes: number): void {
+    const before = watchers.modesOf(watcher);
     this.#count += bitCount(modes) - bitCount(before);
     if (((modes ^ before) & RECURSIVE) !== 0) this.#countRecursive(path, (modes & RECURSIVE) === 0 ? -1 : 1);
-    if (modes !== 0) {
-      watchers.set(watcher, modes);
-      return;
-    }
-    watchers.delete(watcher);
-    if (watchers.size === 0) this.#byPath.delete(path);
+    watchers.set(watcher, modes);
+    if (modes !== 0) return;
+    if (watchers.isEmpty) this.#byPath.delete(path);
     const paths = this.#byWatcher.get(watcher);
     paths?.delete(path);
     if (paths?.size === 0) this.#byWatcher.delete(watcher);
@@ -115,7 +151,7 @@ export class WatchTable<W extends object> {
   remove(path: string, kind: WatchKindCode, watcher: W): boolean {
     const key = outer(path);
     const watchers = this.#byPath.get(key);
-    const modes = watchers?.get(watcher) ?? 0;
+    const modes = watchers?.modesOf(watcher) ?? 0;
     if (watchers === undefined || (modes & REMOVED_BY[kind]) === 0) return false;
     this.#setModes(key, watchers, watcher, modes & ~REMOVED_BY[kind]);
     return true;
@@ -123,7 +159,7 @@ export class WatchTable<W extends object> {
 
   /** Whether the watcher holds a watch that the kind matches; false is -121. */
   check(path: string, kind: WatchKindCode, watcher: W): boolean {
-    return ((this.#byPath.get(outer(path))?.get(watcher) ?? 0) & FOUND_BY[kind]) !== 0;
+    return ((this.#byPath.get(outer(path))?.modesOf(watcher) ?? 0) & FOUND_BY[kind]) !== 0;
   }
 
   /** Drops all watches of a watcher: its connection is gone. */
@@ -144,7 +180,7 @@ export class WatchTable<W extends object> {
    */
   trigger(type: EventTypeCode, path: string, deliver: Deliver<W>): void {
     if (this.#byPath.size === 0) return;
-    let hit: Set<W> | null = null;
+    let hit: readonly W[] | null = null;
     const watchers = this.#byPath.get(path);
     if (watchers !== undefined) hit = this.#collect(type, path, watchers);
     if (type !== EventType.nodeChildrenChanged) hit = this.#collectRecursive(path, hit);
@@ -152,28 +188,24 @@ export class WatchTable<W extends object> {
     for (const watcher of hit) deliver(watcher, type, path);
   }
 
-  #collect(type: EventTypeCode, path: string, watchers: SteadyMap<W, number>): Set<W> | null {
+  #collect(type: EventTypeCode, path: string, watchers: PathWatchers<W>): readonly W[] {
     let wanted = DATA | PERSISTENT;
     if (type === EventType.nodeDeleted) wanted = ONE_SHOT | PERSISTENT;
     else if (type === EventType.nodeChildrenChanged) wanted = CHILD | PERSISTENT;
-    let hit: Set<W> | null = null;
-    for (const [watcher, modes] of watchers) {
-      if ((modes & wanted) === 0) continue;
-      hit ??= new Set();
-      hit.add(watcher);
+    return watchers.having(wanted, (watcher, modes) => {
       if ((modes & wanted & ONE_SHOT) !== 0) this.#setModes(path, watchers, watcher, modes & ~(wanted & ONE_SHOT));
-    }
-    return hit;
+    });
   }
 
   /** Adds the watchers with a recursive watch on `path` or above it. */
-  #collectRecursive(path: string, others: Set<W> | null): Set<W> | null {
+  #collectRecursive(path: string, others: readonly W[] | null): readonly W[] | null {
     let hit = others;
     for (const length of this.#lengths) {
       const isAncestor = length < path.length && (length === 1 || path[length] === '/');
       const watchers = isAncestor || length === path.length ? this.#byPath.get(path.slice(0, length)) : undefined;
       if (watchers === undefined) continue;
-      for (const [watcher, modes] of watchers) if ((modes & RECURSIVE) !== 0) (hit ??= new Set()).add(watcher);
+      const more = watchers.having(RECURSIVE);
+      if (more.length > 0) hit = hit === null || hit.length === 0 ? more : [...new Set(hit.concat(more))];
     }
     return hit;
   }
@@ -214,9 +246,7 @@ export class WatchTable<W extends object> {
    */
   *entries(kind: WatchKindCode = WatchKind.any): Generator<[path: string, watchers: W[]]> {
     for (const path of [...this.#byPath.keys()]) {
-      const found: W[] = [];
-      for (const [watcher, modes] of this.#byPath.get(path) ?? [])
-        if ((modes & FOUND_BY[kind]) !== 0) found.push(watcher);
+      const found = this.#byPath.get(path)?.having(FOUND_BY[kind]) ?? [];
       if (found.length > 0) yield [path, found];
     }
   }

@@ -108,6 +108,12 @@ export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
     this.#size = this.#vacant = 0;
   }
 
+  /** Faster than an iterator. */
+  forEach(visit: (value: Value, key: Key) => void): void {
+    for (const [key, value] of this.#map)
+      if (value !== undefined && !(value instanceof Alias)) visit(value, key instanceof Alias ? key.key : key);
+  }
+
   *[Symbol.iterator](): Generator<[Key, Value], undefined> {
     for (const [key, value] of this.#map)
       if (value !== undefined && !(value instanceof Alias)) yield [key instanceof Alias ? key.key : key, value];

@@ -34,7 +34,7 @@ export class TransientMap<Key, Value extends NonNullable<unknown>> {
     if (++this.#deletions < THRESHOLDS.mapDeletions + 8 * this.#map.size) return true;
     const old = this.#map;
     this.#map = this.#newMap();
-    for (const [kept, value] of old) this.#map.set(kept, value);
+    old.forEach((value, kept) => void this.#map.set(kept, value));
     this.#deletions = 0;
     return true;
   }

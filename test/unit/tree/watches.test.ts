@@ -183,3 +183,18 @@ describe('with a tree', () => {
     expect(events).toEqual(['2 created /par/3', '1 children /par', '2 created /par/4']);
   });
 });
+
+it('delivers to the watchers of a path in the order in which they came, whichever of them have left', () => {
+  const three = { name: '3' };
+  for (const watcher of [one, two, three]) table.addPersistent('/p', watcher, false);
+  const afterReturnOf = (watcher: Watcher): string => {
+    table.removeAll(watcher);
+    table.addPersistent('/p', watcher, false);
+    return fired(nodeCreated, '/p')
+      .map((event) => event[0])
+      .join('');
+  };
+  expect([one, three, two].map(afterReturnOf)).toEqual(['231', '213', '132']);
+  for (const watcher of [one, two, three]) table.removeAll(watcher);
+  expect([table.hasAny, table.watchCount]).toEqual([false, 0]);
+});

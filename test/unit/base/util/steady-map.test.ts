@@ -21,7 +21,9 @@ test.each([10, 260, 600])('it answers as a Map does, also to iterators that run 
       if (step % 4000 === 0) map.clear();
       const next = change === 'next' ? iterators.map((iterator) => iterator.next().value) : [];
       if (next.includes(undefined)) iterators = start();
-      return JSON.stringify([deleted, map.size, map.has(key), map.get(key), next, step % 100 === 0 && [...map]]);
+      const all: unknown[] = [];
+      if (step % 100 === 0) map.forEach((...entry: unknown[]) => void all.push(entry.slice(0, 2)));
+      return JSON.stringify([deleted, map.size, map.has(key), map.get(key), next, all]);
     };
   });
   for (let step = 1; step < 10_000; step++) {
