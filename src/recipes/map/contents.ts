@@ -114,7 +114,7 @@ export class Contents<T> {
   readonly time: TimeEstimate;
   readonly memory = new MapMemory();
   /** Includes the keys that have expired and are not deleted yet. */
-  readonly #entries = new SteadyMap<string, Entry<T>>();
+  readonly #entries = new SteadyMap<string, Entry<T>>({ isOrdered: false });
   /** How many of them have a value. */
   #valueCount = 0;
   readonly #expiring = new ExpiryCounts<Expiry>();
@@ -126,7 +126,7 @@ export class Contents<T> {
   /** Of all entries, including those that cannot be decoded. A revision changes with its entry. */
   readonly revisions: Pick<ReadonlyMap<string, Revision>, 'get' | 'has'> = this.#entries;
   /** The expiry znodes that have no entry. */
-  readonly #orphans = new SteadyMap<string, Expiry>();
+  readonly #orphans = new SteadyMap<string, Expiry>({ isOrdered: false });
   /** All expiry znodes, whether they apply or not. */
   readonly expiries: Pick<ReadonlyMap<string, Expiry>, 'get' | 'has'> = {
     get: (key) => this.#entries.get(key)?.expiry ?? this.#orphans.get(key),
