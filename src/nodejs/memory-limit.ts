@@ -46,6 +46,10 @@ export function memoryLimit(sources: LimitSources = HOST): number {
   );
 }
 
+/** The memory from which Node.js derives the size of the heap, in bytes. It knows no limit of a parent cgroup. */
+export const runtimeMemory = (): number =>
+  Math.min(bytesOf(orUndefined(HOST.machine)), bytesOf(orUndefined(HOST.constrained)));
+
 /** The directories of the process's group and of its ancestors. A hierarchy can be mounted more than once. */
 interface Groups {
   readonly own: string[];

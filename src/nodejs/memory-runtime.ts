@@ -5,9 +5,12 @@ import { isMainThread, resourceLimits } from 'node:worker_threads';
 import { detached } from '../base/util/detached.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../base/util/host-timers.ts';
 import type { MemoryReading } from '../base/util/memory-account.ts';
+import { oldGenerationLimit } from './heap-limit.ts';
+import { runtimeMemory } from './memory-limit.ts';
 import { IS_NODE_JS } from './runtime.ts';
 
 const MIB = 1 << 20;
+const VERSION = Number.parseInt(process.versions.node, 10);
 
 const host = globalThis as { gc?: () => void; Bun?: { gc(isSynchronous: boolean): void } };
 const state: { collector?: () => void; thaw?: ReturnType<typeof setTimeout> } = {};
@@ -35,14 +38,11 @@ function anonymousBytes(): number {
   }
 }
 
-/** V8 reports only the sum with the young generation, which can be most of a small heap and holds nothing for long. */
+/** The limit of this thread's old generation. */
 function heapLimit(): number {
   if (process.versions.bun !== undefined) return Number.POSITIVE_INFINITY;
-  const total = getHeapStatistics().heap_size_limit;
-  const stated = Number([...flags().matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB;
-  if (stated > 0) return Math.min(stated, total);
-  const young = (resourceLimits?.maxYoungGenerationSizeMb ?? 0) * MIB;
-  return young > 0 && young < total ? total - young : 0.95 * total;
+  const [total, memory] = [getHeapStatistics().heap_size_limit / MIB, runtimeMemory() / MIB];
+  return MIB * oldGenerationLimit({ total, memory, flags: flags(), worker: resourceLimits, version: VERSION });
 }
 
 /** Runs a full garbage collection in this thread, if the runtime allows that. */
@@ -81,8 +81,7 @@ function observeCollections(collected: () => void): () => void {
  * reset it too. V8 prints an error for a flag that it has dropped, so only the tested versions get it.
  */
 function capYoungGeneration(bytes: number, ms: number): void {
-  if (!Number.isFinite(bytes) || !IS_NODE_JS || !isMainThread || Number.parseInt(process.versions.node, 10) > 24)
-    return;
+  if (!Number.isFinite(bytes) || !IS_NODE_JS || !isMainThread || VERSION > 24) return;
   const size = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0;
   if (2 * size <= bytes || /semi[-_]space/.test(flags())) return;
   setFlagsFromString('--semi-space-growth-factor=1');

@@ -1,4 +1,3 @@
-import { getHeapStatistics } from 'node:v8';
 import type { AuditEntry } from '../../api/audit.ts';
 import { isStorageError, ZabError } from '../../base/model/errors.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
@@ -11,6 +10,7 @@ import { originIn } from '../../operations/archive/store/label.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import type { ResolvedAdmin } from '../../server/options/http.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
+import { hostMemory } from '../host-memory.ts';
 import { commandResponse } from './command-response.ts';
 import type { HttpExchange, Route } from './router.ts';
 import { bodyOf, type HttpResponse } from './server.ts';
@@ -139,8 +139,8 @@ function foreignBackup(tree: ZnodeTree, { url: { searchParams }, host }: HttpExc
 
 /** The maximum snapshot size, in bytes. Paths and data take as much heap space as file space. */
 function availableHeap(): number {
-  const { heap_size_limit: heapLimit, used_heap_size: used } = getHeapStatistics();
-  return Math.max(0, heapLimit - used);
+  const memory = hostMemory();
+  return Math.max(0, Math.min(memory.heapLimit, memory.limit) - memory.read().heap);
 }
 
 const failed = (status: number, error: string): HttpResponse => commandResponse({ command: 'restore', error }, status);
