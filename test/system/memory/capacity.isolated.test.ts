@@ -1,0 +1,106 @@
+import { readFileSync } from 'node:fs';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, onTestFinished, test } from 'vitest';
+import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
+import { json, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
+import { withoutReserve } from '../../../src/tree/budget/reserve.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+
+/* Compares the formulas of the page on capacity with what a server measures. */
+
+const PAGE = readFileSync(new URL('../../../docs/operations/capacity.md', import.meta.url), 'utf8');
+const HOUR = 3_600_000;
+const BATCH = 500;
+
+setFlagsFromString('--expose-gc');
+const collect = runInNewContext('gc') as () => void;
+
+/** The second cell of the table's row that begins with `label`. */
+const cellOf = (label: string): string => PAGE.split(`\n| ${label} | `)[1].split(' |')[0];
+
+type Write = (key: string, value: string) => Promise<unknown>;
+type Use = (node: EnsembleNode) => Promise<Write>;
+
+const znodes: Use = async ({ session }) => {
+  await session.create('/data');
+  return (key, value) => session.create(`/data/${key}`, value);
+};
+
+const entries =
+  (options: { ttl?: number } = {}, suffix = ''): Use =>
+  async (node) => {
+    const map = await SharedMap.open(node, '/data', { codec: text });
+    return (key, value) => map.set(key, value + suffix, options);
+  };
+
+const objects: Use = async (node) => {
+  const map = await SharedMap.open(node, '/data', { codec: json() });
+  const list = Array.from({ length: 100 }, () => ({ a: {} }));
+  return (key) => map.set(key, list);
+};
+
+const elements =
+  (optionsOf: (key: string) => { id?: string; delay?: number } = () => ({})): Use =>
+  async ({ session }) => {
+    const queue = new Queue(session, '/data', { codec: text });
+    return (key, value) => queue.put(value, optionsOf(key));
+  };
+
+/** What each of `count` further items with a key of 20 bytes adds to the `tree` and to the `memory`, in bytes. */
+async function costOf(use: Use, count: number, data: number): Promise<Record<'tree' | 'memory', number>> {
+  const node = await createEnsembleNode({ dataDir: temporaryDirectory('capacity'), memoryBudget: 2 ** 30 });
+  onTestFinished(() => node.stop());
+  const write = await use(node);
+  let written = 0;
+  const fill = async (): Promise<Record<'tree' | 'memory', number>> => {
+    const next = (): Promise<unknown> => write(`${++written}`.padStart(20, 'k'), `${written}`.padStart(data, 'v'));
+    for (let i = 0; i < count; i += BATCH) await Promise.all(Array.from({ length: BATCH }, next));
+    // The second collection waits until the first has released its buffers.
+    collect();
+    collect();
+    const { heapUsed, external } = process.memoryUsage();
+    return { tree: node.metrics().memoryBudgetUsed!, memory: heapUsed + external };
+  };
+  // The first half fills the caches of a fixed size. The second doubles each table, whatever its load was.
+  const [before, after] = [await fill(), await fill()];
+  return { tree: (after.tree - before.tree) / count, memory: (after.memory - before.memory) / count };
+}
+
+test.each<[string, Use, number]>([
+  ['a znode', znodes, 26],
+  ['an entry of a map', entries(), 26],
+  ['an entry with a `ttl`', entries({ ttl: HOUR }), 26],
+  ['an element of a queue', elements(), 5],
+  ['an element with a `delay`', elements(() => ({ delay: HOUR })), 5],
+  ['an element with an `id`', elements((id) => ({ id })), 5],
+])('%s takes the bytes that the page states', async (label, use, path) => {
+  const formula = cellOf(label).replaceAll('`', '').replaceAll('×', '*');
+  const stated: number = runInNewContext(formula, { path, data: 10, id: 20 });
+  const { tree } = await costOf(use, BATCH, 10);
+  expect(stated).toBeGreaterThan(0.99 * tree);
+  expect(stated).toBeLessThan(1.03 * tree);
+});
+
+test.each<[string, string, Use, number, number]>([
+  ['znodes, and queues of large elements', 'znodes', znodes, 30_000, 500],
+  ['znodes, and queues of large elements', 'a queue', elements(), 8000, 2000],
+  ['open maps of text', 'no ttl', entries(), 20_000, 500],
+  ['open maps of text', 'a ttl', entries({ ttl: HOUR }), 20_000, 500],
+  ['open maps of tiny values, or of text beyond Latin-1', 'tiny', entries(), 30_000, 5],
+  ['open maps of tiny values, or of text beyond Latin-1', 'wide', entries({}, '€'), 8000, 2000],
+  ['open maps of JSON with many small objects', 'lists', objects, 4000, 0],
+])('the factor of %s holds: %s', { timeout: 60_000 }, async (label, _, use, count, data) => {
+  const { tree, memory } = await costOf(use, count, data);
+  // The budget adds the size of the tree once, for the copy that a snapshot brings.
+  const ratio = (memory + tree) / tree / Number.parseFloat(cellOf(label));
+  expect(ratio).toBeGreaterThan(0.6);
+  expect(ratio).toBeLessThan(1.15);
+});
+
+test('a volume allows the budget that the page states', () => {
+  // The storage's own tests show that the tree and the reserve get a fifth of the volume.
+  const [small, large] = [1, 10].map((gibibytes) => withoutReserve((gibibytes * 2 ** 30) / 5) / 2 ** 20);
+  expect(PAGE).toContain(`1 GiB allows ${Math.floor(small)} MiB, and 10 GiB allows ${(large / 1024).toFixed(1)} GiB`);
+  expect(6 * small).toBeGreaterThan(1024);
+});
