@@ -159,6 +159,20 @@ brand(DataError, 'DataError');
 export const isStorageError = ({ code }: ZabError): boolean =>
   isSystemCode(code) || ['CORRUPT', 'DIVERGED', 'FOREIGN', 'DIRECTORY_LOCKED', 'STORAGE_FAILED'].includes(code);
 
+/**
+ * Runs `make`, whose errors get no stack trace, unless `Error` is frozen. It is for errors that are returned in bulk as
+ * results: a trace costs more than the read that has failed, and shows only this library's frames.
+ */
+export function withoutStack<T>(make: () => T): T {
+  const { stackTraceLimit } = Error;
+  Reflect.set(Error, 'stackTraceLimit', 0);
+  try {
+    return make();
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+  }
+}
+
 /** Outside the class: esbuild renames a class that refers to itself, and `console.log` shows that name. */
 function errorOfNumber(err: number, path: string | undefined, chroot: string, why: string): ZabError {
   const code = CODE_OF_NUMBER.get(err) ?? 'SYSTEM_ERROR';

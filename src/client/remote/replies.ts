@@ -1,6 +1,6 @@
 import type { ReadOperation, ReadResult } from '../../api/operations.ts';
 import { Err, Op } from '../../base/model/codes.ts';
-import { ZabError } from '../../base/model/errors.ts';
+import { withoutStack, ZabError } from '../../base/model/errors.ts';
 import type { MultiOp } from '../../base/model/records.ts';
 import { readIds } from '../../io/wire/acl.ts';
 import {
@@ -89,6 +89,6 @@ function readResult(result: MultiReadResult, path: string, chroot: Chroot): Read
     case Op.getChildren:
       return { type: 'getChildren', children: [...result.children] };
     default:
-      return { type: 'error', error: ZabError.fromNumber(result.err, path, chroot.root) };
+      return { type: 'error', error: withoutStack(() => ZabError.fromNumber(result.err, path, chroot.root)) };
   }
 }

@@ -15,7 +15,7 @@ import { callRequest, isResponsePath, parseResponse } from '../../tree/procedure
 import type { OpResult } from '../../tree/tree.ts';
 import { badArgument } from './arguments.ts';
 import { checkOptions } from './call-options.ts';
-import { type ExplainQuota, MultiError, multiResults, rejectionError } from './results.ts';
+import { type ExplainQuota, failedAt, multiResults, rejectionError } from './results.ts';
 import { USAGES } from './usages.ts';
 
 /* Encodes procedure calls as requests, and decodes their results. */
@@ -106,13 +106,8 @@ export function procedureResult(
       '',
       `the caller of procedure ${name} has no permission to read it`,
     );
-  const errors = parts.map(({ err }, part) => {
-    if (err === Err.ok) return null;
-    return part === at
-      ? rejectionError(err, refused?.path, refused?.isCreate === true, '', explain)
-      : rejectionError(err, undefined, false);
-  });
-  return new MultiError(errors[at]!, at, errors, `procedure ${name}`);
+  const error = rejectionError(parts[at].err, refused?.path, refused?.isCreate === true, '', explain);
+  return failedAt(parts, at, error, `procedure ${name}`);
 }
 
 /** The error for a leader that treated the request as an ordinary multi and rejected it. */

@@ -3,6 +3,7 @@ import { Err, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { MultiOp } from '../../base/model/records.ts';
 import { brand } from '../../base/util/brand.ts';
+import { memoizeLast } from '../../base/util/memoize-last.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { OpResult } from '../../tree/tree.ts';
 
@@ -68,20 +69,28 @@ function causeOf(err: number, path: string | undefined, isCreate: boolean): stri
   return err === Err.unimplemented ? 'the ensemble does not support this mode; TTL znodes require extendedTypes' : '';
 }
 
-/**
- * The error of a multi that failed at one operation. Earlier operations have null as their error,
- * later ones RUNTIME_INCONSISTENCY.
- */
+/** The error of a multi that failed at one operation. */
 export function multiError(
   results: readonly OpResult[],
   ops: readonly MultiOp[],
   chroot = '',
   explain?: ExplainQuota,
 ): ZabError {
-  const errors = results.map(({ err }, part) => {
-    const op = ops[part];
-    return err === Err.ok ? null : rejectionError(err, op?.path, op !== undefined && 'flags' in op, chroot, explain);
-  });
-  const part = errors.findIndex((error) => error !== null);
-  return new MultiError(errors[part]!, part, errors);
+  const at = results.findIndex(({ err }) => err !== Err.ok);
+  const op = ops[at];
+  return failedAt(
+    results,
+    at,
+    rejectionError(results[at].err, op?.path, op !== undefined && 'flags' in op, chroot, explain),
+  );
+}
+
+/**
+ * The error of a transaction whose operation `at` failed with `error`. Earlier operations have null as their error, and
+ * later ones RUNTIME_INCONSISTENCY. Those share one object, because an error costs more than an operation.
+ */
+export function failedAt(results: readonly OpResult[], at: number, error: ZabError, of?: string): MultiError {
+  const later = memoizeLast((err: number) => ZabError.fromNumber(err));
+  const errors = results.map(({ err }, part) => (part === at ? error : err === Err.ok ? null : later(err)));
+  return new MultiError(error, at, errors, of);
 }

@@ -3,7 +3,7 @@ import type { CallOptions, MultiResult, ReadOperation, ReadOptions, ReadResult }
 import type { SessionState } from '../../../api/session.ts';
 import type { Watcher } from '../../../api/watches.ts';
 import { Err, Op, Perms } from '../../../base/model/codes.ts';
-import { ZabError } from '../../../base/model/errors.ts';
+import { withoutStack, ZabError } from '../../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Request, Stat, SyncRequest, Txn } from '../../../base/model/records.ts';
 import { frozenLong, frozenZxid } from '../../../base/model/zxid.ts';
 import { octetsFromBytes, octetsFromText } from '../../../base/util/bytes.ts';
@@ -387,7 +387,9 @@ export class LocalSession extends BaseSession {
   multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]> {
     try {
       const copy = readOperations(operations).map(({ type, path }) => ({ type, path: checkedString(path) }));
-      return this.runLocally(USAGES.multiRead, '', options, () => copy.map((operation) => this.#readOne(operation)));
+      const read = (one: ReadOperation): ReadResult =>
+        this.#host.control.tree.has(one.path) ? this.#readOne(one) : withoutStack(() => this.#readOne(one));
+      return this.runLocally(USAGES.multiRead, '', options, () => copy.map(read));
     } catch (error) {
       return Promise.reject(error);
     }

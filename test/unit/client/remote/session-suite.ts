@@ -256,6 +256,19 @@ const WRITES: Record<string, Case> = {
     ]);
     expect((await session.getChildren(`${base}/m`)).children).toEqual(['s-0000000000']);
   },
+  'multi and multiRead: build no stack trace for each part': async ({ session, base }) => {
+    const paths = Array.from({ length: 50 }, (_, i) => `${base}/none-${i}`);
+    const { results } = (await session
+      .multi(paths.map((path) => ({ type: 'delete', path })))
+      .catch((e) => e)) as MultiError;
+    expect(results.map((e) => e?.code)).toEqual(['NO_NODE', ...Array(49).fill('RUNTIME_INCONSISTENCY')]);
+    expect(new Set(results).size).toBe(2);
+    const { stackTraceLimit } = Error;
+    const reads = await session.multiRead(paths.map((path) => ({ type: 'getData', path })));
+    const errors = reads.flatMap((read) => (read.type === 'error' ? read.error : []));
+    expect(errors.map(({ path, stack }) => [path, stack?.includes('\n')])).toEqual(paths.map((path) => [path, false]));
+    expect(Error.stackTraceLimit).toBe(stackTraceLimit);
+  },
   'multi: applies nothing if an operation fails': async ({ session, base }) => {
     const error = (await session
       .multi([

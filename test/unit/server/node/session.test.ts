@@ -228,6 +228,20 @@ test('multi: fails atomically and names the failed operation', async () => {
   expect(await session.exists('/a')).toBeNull();
 });
 
+test('multi and multiRead: report their errors where the limit of stack traces is frozen', async () => {
+  const { session } = await open();
+  Object.defineProperty(Error, 'stackTraceLimit', { writable: false });
+  try {
+    const path = '/missing';
+    await expect(session.multi(Array(2).fill({ type: 'check', path }))).rejects.toMatchObject({
+      results: [{ code: 'NO_NODE', path }, { code: 'RUNTIME_INCONSISTENCY' }],
+    });
+    expect(await session.multiRead([{ type: 'getData', path }])).toMatchObject([{ error: { code: 'NO_NODE', path } }]);
+  } finally {
+    Object.defineProperty(Error, 'stackTraceLimit', { writable: true });
+  }
+});
+
 test('multi: without operations sends nothing, but settles in order', async () => {
   const { session, replica } = await open();
   replica.manual();
