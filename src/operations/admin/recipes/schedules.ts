@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { childPath } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { nextDue } from '../../../recipes/schedules/pacer.ts';
 import { electionPath, historyPath, lastPath } from '../../../recipes/schedules/run-log.ts';
@@ -9,13 +10,40 @@ import type { RunView, ScheduleView } from './views.ts';
 
 const MAX_TEXT = 1000;
 
+/** What a view shows of a timetable. It holds between the times `from` and `until`. */
+interface DueTimes {
+  readonly definition: string;
+  /** The first one after the schedule's `last`, and the one that runs next. */
+  readonly first: number;
+  readonly next: number;
+  readonly from: number;
+  readonly until: number;
+}
+
+/** A cron expression takes a millisecond to evaluate and 80 KB once it is parsed, so only the results are kept. */
+const known = new LRUCache<string, DueTimes>({ maxSize: 1 << 20, sizeCalculation: (_, key) => 200 + 2 * key.length });
+
+/** Undefined for an invalid definition. */
+function dueTimes(stored: string, last: number, now: number): DueTimes | undefined {
+  if (stored.length > MAX_TEXT) return undefined;
+  const key = `${last} ${stored}`;
+  const before = known.get(key);
+  if (before !== undefined && before.from <= now && now < before.until) return before;
+  const times = storedTimetable(stored, undefined);
+  if (times === undefined) return undefined;
+  const first = last > 0 ? times.next(last) : Number.POSITIVE_INFINITY;
+  // While `last` is in the future, the next run depends on how far.
+  const until = last > now ? now : times.next(now);
+  const found = { definition: times.definition, first, next: nextDue(times, last, now), from: now, until };
+  known.set(key, found);
+  return found;
+}
+
 /** Shows `count` runs and as many candidates. */
 export async function scheduleAt(path: string, count: number, reader: Reader): Promise<ScheduleView> {
   const history = await historyAt(path, reader);
   const last = Number(reader.data(lastPath(path))?.text()) || history.through;
-  const times = history.times.length > MAX_TEXT ? undefined : storedTimetable(history.times, undefined);
-  const next = times && nextDue(times, last, reader.now);
-  const first = times && last > 0 ? times.next(last) : Number.POSITIVE_INFINITY;
+  const { definition = '', first = Infinity, next = Infinity } = dueTimes(history.times, last, reader.now) ?? {};
   const records = recordsOf(history);
   const success = records.find(({ status }) => status === 'done');
   const runs = records.slice(0, count).map(
@@ -34,8 +62,8 @@ export async function scheduleAt(path: string, count: number, reader: Reader): P
   return {
     kind: 'schedule',
     path,
-    times: times?.definition ?? '',
-    next: Number.isFinite(next) ? next! : null,
+    times: definition,
+    next: Number.isFinite(next) ? next : null,
     overdueSince: first < reader.now ? first : null,
     lastSuccess: success === undefined ? null : (success.ended ?? success.due),
     runs: { total: records.length, items: runs },

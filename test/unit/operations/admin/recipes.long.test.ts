@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
-import { afterEach, describe, expect, test } from 'vitest';
+import { Cron } from 'croner';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { connect, type EnsembleNode, OPEN_ACL, Perms } from '../../../../src/index.ts';
 import {
   Election,
@@ -165,6 +166,26 @@ test('a schedule has its next and its last runs', async () => {
     'the schedule is overdue',
     passes(async () => expect(await metrics()).not.toContain('schedule_overdue_seconds{path="/jobs/report"} 0\n')),
   );
+  await eventually('a later due time', async () => (await recipe('schedule', '/jobs/report')).next > view.next);
+});
+
+test('a cron expression is evaluated once for all scrapes and views', async () => {
+  const { node, recipe, metrics, list } = await start();
+  const stop = new AbortController();
+  const running = new Schedule(node.session, '/jobs/leap', { cron: '0 0 29 2 *' }).run(() => {}, {
+    signal: stop.signal,
+  });
+  await eventually('the first due time', () => Number(node.tree.getData('/jobs/leap/last')?.text()) > 0);
+  stop.abort();
+  await running;
+  const { next } = await recipe('schedule', '/jobs/leap');
+  expect(new Date(next).toISOString()).toContain('-02-29T00:00');
+  using forward = vi.spyOn(Cron.prototype, 'nextRun');
+  using backward = vi.spyOn(Cron.prototype, 'previousRuns');
+  expect(await metrics()).toContain('schedule_overdue_seconds{path="/jobs/leap"} 0\n');
+  await list();
+  expect(await recipe('schedule', '/jobs/leap')).toMatchObject({ next });
+  expect([forward.mock.calls, backward.mock.calls]).toEqual([[], []]);
 });
 
 test('a map has its keys, values and deadlines', async () => {
