@@ -1,6 +1,6 @@
 import { orElse } from '../../base/util/exceptions.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { fingerprint } from './fingerprint.ts';
+import { fingerprint, isSameValue } from './fingerprint.ts';
 
 /*
  * A schema can generate a default, such as an id or a time, each time it runs. So the writer stores the defaults with
@@ -15,6 +15,9 @@ interface Added {
   readonly path: readonly string[];
   readonly value: unknown;
 }
+
+/** The output for the input with these fields, or {@link REJECTED}. */
+type Read = (fields: readonly Added[]) => unknown;
 
 /** Limits how often the schema runs for one write. */
 const MAX_GROUPS = 100;
@@ -35,24 +38,29 @@ const valueAt = (root: unknown, path: readonly string[]): unknown =>
  */
 export function withDefaults(check: Check, input: string, output: unknown): { data: string; value: unknown } {
   const unchanged = { data: input, value: output };
-  const isEcho = orElse(() => JSON.stringify(output) === input, false);
-  const expected = isEcho ? undefined : fingerprint(output);
-  if (expected === undefined) return unchanged;
-  const read = (data: string): unknown => orElse(() => check(JSON.parse(data)), REJECTED);
-  const added = [...addedTo(JSON.parse(input), output, [])];
-  const defaults = groupsOf(added).flatMap((group) => defaultsIn(group, input, read));
-  const time = added.find((field) => !defaults.includes(field) && isDefaultOfNow(check, input, field));
+  if (orElse(() => JSON.stringify(output) === input, false)) return unchanged;
+  const root: unknown = JSON.parse(input);
+  if (isSameValue(root, output)) return unchanged;
+  const read: Read = (fields) => orElse(() => check(withFields(JSON.parse(input), fields)), REJECTED);
+  const added = orElse(() => addedTo(root, output, [], []), []);
+  const withAll = read(added);
+  const isComplete = isSameValue(withAll, output);
+  const defaults = groupsOf(added).flatMap((group) => defaultsIn(group, isComplete ? added : undefined, read));
+  const value = defaults.length === added.length ? withAll : read(defaults);
+  const filled = { data: defaults.length === 0 ? input : JSON.stringify(withFields(root, defaults)), value };
+  const stored = new Set(defaults);
+  const time = added.find((field) => !stored.has(field) && isDefaultOfNow(check, input, field));
+  if (time === undefined && (value === withAll ? isComplete : isSameValue(value, output))) return filled;
+  if (fingerprint(output) === undefined) return unchanged;
   if (time !== undefined)
     throw new TypeError(
       `the default of ${time.path.join('.')} is the current time as a Date, which JSON cannot store: coerce it from a string`,
     );
-  const filled = withFields(input, defaults);
-  const value = read(filled);
-  if (fingerprint(value) === expected) return { data: filled, value };
   // Two of three suffice, so that a schema that reads the clock is not refused at random.
-  const isStable = (data: string): boolean => new Set([1, 2, 3].map(() => fingerprint(read(data)))).size < 3;
-  if (isStable(input)) return unchanged;
-  if (value !== REJECTED && isStable(filled)) return { data: filled, value };
+  const isStable = (fields: readonly Added[]): boolean =>
+    new Set([1, 2, 3].map(() => fingerprint(read(fields)))).size < 3;
+  if (isStable([])) return unchanged;
+  if (value !== REJECTED && isStable(defaults)) return filled;
   throw new TypeError(
     'its schema or check returns another result each time, which cannot be stored as a default: put the generated part into the value',
   );
@@ -62,16 +70,21 @@ export function withDefaults(check: Check, input: string, output: unknown): { da
 function isDefaultOfNow(check: Check, input: string, { path, value }: Added): boolean {
   if (!(value instanceof Date) || Math.abs(Date.now() - value.getTime()) > 1000) return false;
   const root: unknown = JSON.parse(input);
-  (valueAt(root, path.slice(0, -1)) as Fields)[path.at(-1)!] = new Date(0);
+  setAt(root, path, new Date(0));
   return orElse(() => Number(valueAt(check(root), path)) === 0, false);
 }
 
-function* addedTo(input: unknown, output: unknown, parent: readonly string[]): Iterable<Added> {
-  if (!isObject(input) || !isObject(output) || Array.isArray(input) !== Array.isArray(output)) return;
-  for (const [name, value] of Object.entries(output)) {
-    if (Object.hasOwn(input, name)) yield* addedTo(input[name], value, [...parent, name]);
-    else if (value !== undefined && name !== '__proto__') yield { path: [...parent, name], value };
+/** Appends the added fields below `path` to `found`. */
+function addedTo(input: unknown, output: unknown, path: string[], found: Added[]): Added[] {
+  if (!isObject(input) || !isObject(output) || Array.isArray(input) !== Array.isArray(output)) return found;
+  for (const name of Object.keys(output)) {
+    const value = output[name];
+    path.push(name);
+    if (Object.hasOwn(input, name)) addedTo(input[name], value, path, found);
+    else if (value !== undefined && name !== '__proto__') found.push({ path: [...path], value });
+    path.pop();
   }
+  return found;
 }
 
 /** Groups fields by depth and name, so that the same field of all elements of a list is tried at once. */
@@ -84,21 +97,27 @@ function groupsOf(fields: Iterable<Added>): Added[][] {
   return [...groups.values()];
 }
 
-/** A default is returned as it was given. A field that a transformation computes is returned whatever was given. */
-function defaultsIn(group: readonly Added[], input: string, read: (data: string) => unknown): Added[] {
-  const returnedFor = (given: readonly Added[]): Set<Added> => {
-    const output = read(withFields(input, given));
-    return new Set(group.filter(({ path, value }) => fingerprint(valueAt(output, path)) === fingerprint(value)));
+/**
+ * A default is returned as it was given. A field that a transformation computes is returned whatever was given. `known`
+ * are fields, including the group, that are known to be returned when they are given together.
+ */
+function defaultsIn(group: readonly Added[], known: readonly Added[] | undefined, read: Read): Added[] {
+  const returnedFor = (given: readonly Added[]): Added[] => {
+    const output = read(given);
+    return group.filter(({ path, value }) => isSameValue(valueAt(output, path), value));
   };
-  const kept = returnedFor(group);
-  const computed = returnedFor(group.map(({ path }) => ({ path, value: PROBE })));
-  return [...kept].filter((field) => !computed.has(field));
+  const kept = known === undefined ? returnedFor(group) : group;
+  const computed = new Set(returnedFor([...(known ?? []), ...group.map(({ path }) => ({ path, value: PROBE }))]));
+  return kept.filter((field) => !computed.has(field));
 }
 
-/** Returns `input` if JSON cannot represent the fields. */
-function withFields(input: string, fields: readonly Added[]): string {
-  if (fields.length === 0) return input;
-  const root: unknown = JSON.parse(input);
-  for (const { path, value } of fields) (valueAt(root, path.slice(0, -1)) as Fields)[path.at(-1)!] = value;
-  return orElse(() => JSON.stringify(root), input);
+/** Sets fields of `root` to what JSON makes of their values. Sets none if it cannot represent them. */
+function withFields(root: unknown, fields: readonly Added[]): unknown {
+  const copies: Fields[] = orElse(() => JSON.parse(JSON.stringify(fields.map(({ value }) => ({ value })))), []);
+  for (const [i, { value }] of copies.entries()) if (value !== undefined) setAt(root, fields[i].path, value);
+  return root;
+}
+
+function setAt(root: unknown, path: readonly string[], value: unknown): void {
+  (valueAt(root, path.slice(0, -1)) as Fields)[path.at(-1)!] = value;
 }

@@ -1,4 +1,4 @@
-import { orUndefined } from '../../base/util/exceptions.ts';
+import { orElse, orUndefined } from '../../base/util/exceptions.ts';
 
 /**
  * A text for comparing decoded values, which can contain what JSON lacks. It distinguishes an object of a class from
@@ -16,4 +16,30 @@ function tagged(this: Record<string, unknown>, key: string, part: unknown): unkn
   if (original instanceof Map || original instanceof Set) return [type, ...original];
   const fields = Object.entries(original).filter(([, value]) => value !== undefined);
   return [type, ...fields.sort(([a], [b]) => (a < b ? -1 : 1))];
+}
+
+/** Compares decoded values as their fingerprints would, but builds those only for objects of a class. */
+export const isSameValue = (a: unknown, b: unknown): boolean => orElse(() => isSame(a, b), false);
+
+type Fields = Record<string, unknown>;
+
+export const isRecord = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+
+/** A cycle overflows the stack. */
+function isSame(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object')
+    return Object.is(a, b) || (typeof a === 'function' && typeof b === 'function');
+  if (Array.isArray(a) && Array.isArray(b)) {
+    for (let i = 0; i < a.length; i++) if (!isSame(a[i], b[i])) return false;
+    return a.length === b.length;
+  }
+  if (!isRecord(a) || !isRecord(b) || 'toJSON' in a || 'toJSON' in b) {
+    const print = fingerprint(a);
+    return print !== undefined && print === fingerprint(b);
+  }
+  for (const name in a) if (!isSame(a[name], Object.hasOwn(b, name) ? b[name] : undefined)) return false;
+  for (const name in b) if (!Object.hasOwn(a, name) && b[name] !== undefined) return false;
+  return true;
 }

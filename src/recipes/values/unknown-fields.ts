@@ -1,14 +1,9 @@
 import { bytesOf, type Codec, isCheckedJson, type Stored } from './codecs.ts';
-import { fingerprint } from './fingerprint.ts';
+import { isRecord, isSameValue } from './fingerprint.ts';
 
 /* Many schemas strip the fields that they do not know. An update must not lose those that a newer program wrote. */
 
-type Fields = Record<string, unknown>;
-
 const utf8 = new TextDecoder();
-
-const isRecord = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 
 /**
  * The data of an update, with the fields of the `old` data that the codec omits when it decodes that. They
@@ -27,8 +22,7 @@ export function withUnknownFields<T>(
     if (before.length === 0 || !copyUnknown(JSON.parse(utf8.decode(before)), codec.decode(before), written))
       return data;
     const merged = JSON.stringify(written);
-    const expected = fingerprint(value);
-    return expected !== undefined && fingerprint(codec.decode(bytesOf(merged))) === expected ? merged : data;
+    return isSameValue(codec.decode(bytesOf(merged)), value) ? merged : data;
   } catch {
     return data;
   }

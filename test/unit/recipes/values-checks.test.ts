@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, expectTypeOf, it, vi } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import {
   type Codec,
@@ -195,15 +195,15 @@ describe('a schema', () => {
   });
 });
 
-describe('a generated default', () => {
-  type Loose = { id?: string; n?: number; at?: number | Date; big?: bigint; a?: Loose; list?: Loose[] };
-  let count = 0;
-  const next = (): string => `id-${++count}`;
-  const codecOf = (parse: (input: Loose) => unknown) =>
-    json(schemaOf<unknown, Loose>((input) => ({ value: parse(input) })));
-  const withId = ({ id = next(), ...rest }: Loose): Loose => ({ id, ...rest });
-  const id = expect.stringMatching(/^id-\d+$/);
+type Loose = { id?: string; n?: number; at?: number | Date; big?: bigint; a?: Loose; list?: Loose[] };
+let count = 0;
+const next = (): string => `id-${++count}`;
+const codecOf = (parse: (input: Loose) => unknown) =>
+  json(schemaOf<unknown, Loose>((input) => ({ value: parse(input) })));
+const withId = ({ id = next(), ...rest }: Loose): Loose => ({ id, ...rest });
+const id = expect.stringMatching(/^id-\d+$/);
 
+describe('a generated default', () => {
   it.each<[string, (input: Loose) => unknown, Loose, unknown]>([
     ['a field', withId, { n: 1 }, { n: 1, id }],
     ['a field that was given', withId, { id: 'own' }, { id: 'own' }],
@@ -248,7 +248,9 @@ describe('a generated default', () => {
     const queue = new Queue(session, '/unstable', { codec: codecOf((input) => ({ ...input, id: next() })) });
     await expect(sim.run(queue.put({}))).rejects.toMatchObject(refusal('another result each time'));
   });
+});
 
+describe('the search for defaults', () => {
   it('does not run the schema for each element of a list', () => {
     let runs = 0;
     const codec = codecOf(({ list }) => {
@@ -257,6 +259,33 @@ describe('a generated default', () => {
     });
     codec.encode({ list: Array(1000).fill({}) });
     expect(runs).toBeLessThan(10);
+  });
+
+  it.each<[string, object, number]>([
+    ['fields in another order', { list: [], n: 1, id: 'own' }, 1],
+    ['one default', { list: [], n: 1 }, 3],
+    ['two defaults', { list: [] }, 4],
+  ])('runs the schema no more than needed for %s, and builds no fingerprint', (_, input, expected) => {
+    let runs = 0;
+    const codec = codecOf(({ id = next(), n = 1, list }) => {
+      runs++;
+      return { id, n, list };
+    });
+    using stringify = vi.spyOn(JSON, 'stringify');
+    const data = encoded(codec, input, '/a') as string;
+    const fingerprints = stringify.mock.calls.filter(([, replacer]) => replacer !== undefined);
+    expect([runs, fingerprints]).toEqual([expected, []]);
+    expect(Object.keys(JSON.parse(data)).sort()).toEqual(['id', 'list', 'n']);
+  });
+
+  it('is stored beside an output that JSON cannot hold', () => {
+    const codec = codecOf(({ id = next(), at = Infinity }) => ({ id, at, tags: new Set([1n]), format: () => id }));
+    expect(JSON.parse(encoded(codec, {}, '/a') as string)).toEqual({ id });
+  });
+
+  it('leaves the input as it is if the output has a cycle', () => {
+    const codec = codecOf((input) => Object.assign(input, { a: input }));
+    expect(encoded(codec, { n: 1 }, '/a')).toBe('{"n":1}');
   });
 });
 
