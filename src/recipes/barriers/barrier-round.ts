@@ -4,19 +4,27 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
+import { clockOf, pause, randomOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { until } from '../../io/async/waits.ts';
+import { LightSignal } from '../../io/async/abort.ts';
+import { anySignal, until } from '../../io/async/waits.ts';
 import { Listing } from '../locks/listing.ts';
-import { hasCode, isTransient, retried, sentOnce } from '../runtime/retry.ts';
+import { hasCode, ignoring, isTransient, retried, sentOnce } from '../runtime/retry.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
 import { watchStat, whenDeleted } from '../runtime/watches/watched-state.ts';
 import { childStats, isEphemeral } from '../runtime/znodes/child-stats.ts';
 import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../runtime/znodes/own-znode.ts';
 import { inContainers } from '../runtime/znodes/parents.ts';
-import { namesIn, statAt, unlessMissing } from '../runtime/znodes/reads.ts';
+import { dataAt, namesIn, statAt, unlessMissing } from '../runtime/znodes/reads.ts';
 
-/** The znode that opens the barrier. */
+/** The znode that opens the barrier. Its data is empty, or the name of the first member. */
 const READY = 'ready';
+
+/** Up to this many children, each member lists them when it arrives. */
+const SHORT_LIST = 64;
+
+/** The mean time between two members that open a round in place of the latest one, in ms. */
+const SPACING = { least: 5, perMember: 0.1 };
 
 /** Names that kazoo gives to its members. */
 const KAZOO_NAME = /^[\da-f]{32}$/;
@@ -38,7 +46,7 @@ const lastOpening = ({ version, dataLength, mzxid }: Stat): Long | undefined =>
 /**
  * One session's view of the parent znode of a double barrier. Each member has an ephemeral child. The member that
  * completes the group creates `ready`, which starts a round. All members older than `ready` belong to that round; later
- * ones wait for the next.
+ * ones wait for the next. Only the members that open and close a large round read all its names.
  */
 export class BarrierRound {
   /** What the last wait was waiting for. */
@@ -63,9 +71,12 @@ export class BarrierRound {
 
   /** Waits for `size` members, and resolves to the zxid that started this member's round. */
   async opening({ path, czxid }: OwnZnode, size: number, signal: AbortSignal): Promise<Long> {
-    for (let isOpen = false; ; ) {
-      // List the members first: a round that starts after this read changes the parent's version.
-      const { names, parent } = await this.#list(path, signal);
+    for (let isOpen = false, hasTried = false; ; ) {
+      // Read the parent first: a round that starts after this read changes its version.
+      const parent = await statAt(this.#session, this.#parent, signal);
+      if (parent === null) throw new DeletedError(path);
+      // This list serves only to report the path of another recipe early.
+      if (!isOpen && parent.numChildren <= SHORT_LIST) await this.#list(path, signal);
       const { stat, changed } = await watchStat(this.#session, this.#ready, signal);
       const round = [stat?.czxid, lastOpening(parent)].find(
         (zxid) => zxid !== undefined && compareZxid(zxid, czxid) > 0,
@@ -73,17 +84,32 @@ export class BarrierRound {
       if (round !== undefined) return round;
       // kazoo's members delete `ready` as soon as they leave.
       if (isOpen) return this.#session.lastZxid;
-      const earlier = stat === null ? undefined : await this.#firstBefore(stat.czxid, names, signal);
-      if (earlier !== undefined) {
-        await this.#awaitDeletion(earlier, signal);
+      const first = stat === null ? undefined : await this.#namedFirst(stat.czxid, signal);
+      if (first !== undefined) {
+        await this.#awaitDeletion(first, signal);
         continue;
       }
-      const members = names.length < size ? names : await this.#ephemerals(names, signal);
       this.waitingFor = `waiting for ${size} members`;
-      if (members.length >= size) isOpen = await this.#open(members, parent.version, stat !== null, signal);
-      // A round might have started between the two reads above, with its `ready` already deleted.
-      else if ((await statAt(this.#session, this.#parent, signal))?.version === parent.version)
-        isOpen = await changed();
+      const isLatest = compareZxid(parent.pzxid, czxid) === 0;
+      if (
+        parent.numChildren >= size &&
+        (isLatest || hasTried || (await this.#outwaits(changed, parent.numChildren, signal)))
+      ) {
+        hasTried = true;
+        const names = await this.#list(path, signal);
+        const earlier = stat === null ? undefined : await this.#firstBefore(stat.czxid, names, signal);
+        if (earlier !== undefined) {
+          await this.#awaitDeletion(earlier, signal);
+          continue;
+        }
+        const members = names.length < size ? names : await this.#ephemerals(names, signal);
+        if (members.length >= size) {
+          isOpen = await this.#open(members, parent.version, stat !== null, signal);
+          continue;
+        }
+      }
+      // A round might have started between the first two reads, with its `ready` already deleted.
+      if ((await statAt(this.#session, this.#parent, signal))?.version === parent.version) isOpen = await changed();
     }
   }
 
@@ -93,21 +119,22 @@ export class BarrierRound {
    */
   async leave({ path }: OwnZnode, round: Long, signal: AbortSignal): Promise<void> {
     const [, name] = split(path);
-    const members = membersAmong(await namesIn(this.#session, this.#parent, signal));
-    const isFirst = (await this.#firstBefore(round, members, signal)) === name;
-    if (!isFirst) await until(signal, remove(this.#session, path));
-    // No member joins a round that has started, so the list only shrinks.
-    for (let others = members.filter((one) => one !== name); ; ) {
-      const next = await this.#firstBefore(round, others, signal);
-      if (next === undefined) break;
-      // If kazoo's member is the first, it also waits for `ready` to be deleted.
-      if (KAZOO_NAME.test(next)) await until(signal, remove(this.#session, this.#ready));
-      await this.#awaitDeletion(next, signal);
-      others = isFirst
-        ? others.slice(others.indexOf(next) + 1)
-        : membersAmong(await namesIn(this.#session, this.#parent, signal));
+    const list = async (): Promise<string[]> => membersAmong(await namesIn(this.#session, this.#parent, signal));
+    let next = await this.#namedFirst(round, signal);
+    if (next === undefined || next >= name) {
+      const members = await list();
+      next = await this.#firstBefore(round, members, signal);
+      if (next === name) {
+        // No member joins a round that has started, so one list is enough.
+        for await (const other of this.#before(round, members, signal))
+          if (other !== name) await this.#awaitDeparture(other, signal);
+        return until(signal, this.#close(path));
+      }
     }
-    await until(signal, isFirst ? this.#close(path) : this.#tidy());
+    await until(signal, remove(this.#session, path));
+    for (; next !== undefined; next = await this.#firstBefore(round, await list(), signal))
+      await this.#awaitDeparture(next, signal);
+    await until(signal, this.#tidy());
   }
 
   /** Deletes a member's znode without waiting for the others. */
@@ -116,13 +143,43 @@ export class BarrierRound {
     await this.#tidy();
   }
 
+  /**
+   * Opening a round takes work in proportion to its members, so that is left to the latest one. It can crash, so the
+   * others wait for random times, whose spacing lets one of them finish. Resolves to false if `ready` changes before.
+   */
+  async #outwaits(changed: () => Promise<unknown>, members: number, signal: AbortSignal): Promise<boolean> {
+    const session = this.#session;
+    const delay = 1 + randomOf(session).below(Math.ceil(members * (SPACING.least + SPACING.perMember * members)));
+    const over = new LightSignal();
+    const either = anySignal([signal, over.signal], new LightSignal());
+    try {
+      const waited = pause(session, clockOf(session), delay, either.signal).then(() => true);
+      return await Promise.race([waited, changed().then(() => false)]);
+    } finally {
+      over.abort(null);
+      either.unsubscribe();
+    }
+  }
+
+  /** The member that `ready` names as the first, if it is still in the round. The name saves the others a list. */
+  async #namedFirst(round: Long, signal: AbortSignal): Promise<string | undefined> {
+    const name = (await dataAt(this.#session, this.#ready, signal))?.text() ?? '';
+    return /^[\w-]{1,100}$/.test(name) ? this.#firstBefore(round, membersAmong([name]), signal) : undefined;
+  }
+
+  async #awaitDeparture(member: string, signal: AbortSignal): Promise<void> {
+    // If kazoo's member is the first, it also waits for `ready` to be deleted.
+    if (KAZOO_NAME.test(member)) await until(signal, remove(this.#session, this.#ready));
+    await this.#awaitDeletion(member, signal);
+  }
+
   #awaitDeletion(member: string, signal: AbortSignal): Promise<void> {
     this.waitingFor = `waiting for ${member} to leave`;
     return whenDeleted(this.#session, childPath(this.#parent, member), signal);
   }
 
-  /** Throws if the member at `own` is gone, or if the parent contains the wait queue of another recipe. */
-  async #list(own: string, signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly parent: Stat }> {
+  /** The members. Throws if the one at `own` is gone, or if the parent contains the wait queue of another recipe. */
+  async #list(own: string, signal: AbortSignal): Promise<string[]> {
     const found = await unlessMissing(
       retried(this.#session, signal, () => this.#session.getChildren(this.#parent, { signal })),
     );
@@ -131,7 +188,7 @@ export class BarrierRound {
     const foreign = await until(signal, listing.intruder([]));
     if (foreign !== undefined)
       throw badArgument(`this path is used by another recipe: it contains ${foreign.name}`, this.#parent);
-    return { names: membersAmong(found.children), parent: found.stat };
+    return membersAmong(found.children);
   }
 
   #stats(names: readonly string[], signal: AbortSignal): ReturnType<typeof childStats<{ readonly name: string }>> {
@@ -145,11 +202,14 @@ export class BarrierRound {
     return found;
   }
 
-  /** The first of these members that existed before the round started. */
+  /** Yields those of these members that existed before the round started. */
+  async *#before(round: Long, names: readonly string[], signal: AbortSignal): AsyncGenerator<string> {
+    for await (const [{ name }, stat] of this.#stats(names, signal))
+      if (stat !== null && isEphemeral(stat) && compareZxid(stat.czxid, round) < 0) yield name;
+  }
+
   async #firstBefore(round: Long, names: readonly string[], signal: AbortSignal): Promise<string | undefined> {
-    for await (const [{ name }, stat] of this.#stats(names, signal)) {
-      if (stat !== null && isEphemeral(stat) && compareZxid(stat.czxid, round) < 0) return name;
-    }
+    for await (const name of this.#before(round, names, signal)) return name;
     return undefined;
   }
 
@@ -159,6 +219,7 @@ export class BarrierRound {
    */
   async #tidy(): Promise<void> {
     try {
+      if ((await this.#session.exists(this.#parent))?.numChildren !== 1) return;
       const { children, stat } = await this.#session.getChildren(this.#parent);
       if (children.length !== 1 || children[0] !== READY) return;
       await this.#session.multi([
@@ -187,9 +248,13 @@ export class BarrierRound {
     // The version check prevents two members from both starting a round.
     operations.push({ type: 'setData', path: this.#parent, data: null, version });
     if (hasStaleReady) operations.push({ type: 'delete', path: this.#ready });
-    operations.push({ type: 'create', path: this.#ready });
+    const send = (data?: string): Promise<unknown> =>
+      sentOnce(this.#session, signal, () =>
+        this.#session.multi([...operations, { type: 'create', path: this.#ready, data }], { signal }),
+      );
     try {
-      await sentOnce(this.#session, signal, () => this.#session.multi(operations, { signal }));
+      // A full tree accepts only an empty `ready`.
+      if ((await send(members[0]).catch(ignoring('QUOTA_EXCEEDED'))) === undefined) await send();
       return true;
     } catch (error) {
       if (!isTransient(error) && !hasCode(error, 'NO_NODE', 'NODE_EXISTS', 'BAD_VERSION')) throw error;

@@ -126,6 +126,69 @@ describe('a double barrier', () => {
   });
 });
 
+describe('a large double barrier', () => {
+  /** The requests, their parts and the listed names of each member in three rounds. */
+  async function workAt(size: number, isShared: boolean): Promise<number> {
+    let work = 0;
+    const counted = (session: Session): Session => {
+      const count = (name: 'exists' | 'getData' | 'getChildren' | 'multi') => async (first: never, second: never) => {
+        work += name === 'multi' ? (first as unknown[]).length : 1;
+        const result: unknown = await session[name](first, second);
+        if (name === 'getChildren') work += (result as { children: string[] }).children.length;
+        return result;
+      };
+      const names = ['exists', 'getData', 'getChildren', 'multi'] as const;
+      return replaced(session, Object.fromEntries(names.map((name) => [name, count(name)])));
+    };
+    const sessions = (await sim.run(Promise.all(Array.from({ length: isShared ? 1 : size }, open)))).map(counted);
+    const participate = async (_: unknown, i: number): Promise<void> => {
+      const barrier = new DoubleBarrier(sessions[i % sessions.length], `/large/${size}-${isShared}`, size, options);
+      for (let round = 0; round < 3; round++) await barrier.run(() => {});
+    };
+    await sim.run(Promise.all(Array.from({ length: size }, participate)));
+    await sim.run(Promise.all(sessions.map((session) => session.close())));
+    return work / size / 3;
+  }
+
+  it.each([true, false])('costs each member a fixed amount of work (one session: %s)', async (isShared) => {
+    expect(await workAt(150, isShared)).toBeLessThan(40);
+  });
+});
+
+describe('the round of a double barrier', () => {
+  it('is opened by another member if the latest one does not', async () => {
+    const session = await open();
+    await session.createPath('/double/silent');
+    const entering = [1, 2].map(() => new DoubleBarrier(session, '/double/silent', 3, options).enter());
+    // This member joins right behind the others, and never reads.
+    await sim.run(session.sync('/'));
+    void session.create('/double/silent/member-silent', '', { mode: 'ephemeral' });
+    await sim.run(Promise.all(entering));
+  });
+
+  it.each(['', 'member-gone', '../no name'])('is left together if `ready` has the data "%s"', async (data) => {
+    const path = `/double/data-${data.length}`;
+    const { members, sessions } = await three(path);
+    const all = await enterAll(members);
+    await sessions[0].setData(`${path}/ready`, data);
+    const leaving = all.slice(1).map((one) => one.leave());
+    expect(await Promise.all(leaving.map(waits))).toEqual([true, true]);
+    await sim.run(Promise.all([all[0].leave(), ...leaving]));
+    expect(tree().getChildren(path)).toEqual([]);
+  });
+
+  it('is opened in a full tree', async () => {
+    await using full = createSimulation({ seed: 5, ensemble: { memoryBudget: 10_000 } });
+    await full.start();
+    const session = await full.openSession(1);
+    const fill = async (): Promise<void> => {
+      for (;;) await session.create('/data-', 'x', { mode: 'persistentSequential' });
+    };
+    await expect(full.run(fill())).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' });
+    await full.run(Promise.all([1, 2].map(() => new DoubleBarrier(session, '/full', 2).run(() => {}))));
+  });
+});
+
 describe('a member of a double barrier', () => {
   it('leaves nothing behind when its wait is aborted', async () => {
     const { members } = await three('/double/c');

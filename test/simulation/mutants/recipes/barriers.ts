@@ -36,8 +36,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'all leave together',
     rule: 'doubleBarrier',
     file: gathering,
-    find: 'const next = await this.#firstBefore(round, others, signal);',
-    replace: 'const next = isFirst ? undefined : await this.#firstBefore(round, others, signal);',
+    find: 'if (other !== name) await this.#awaitDeparture(other, signal);',
+    replace: 'void other;',
     seeds: 5,
   },
   {

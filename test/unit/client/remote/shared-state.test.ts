@@ -337,7 +337,7 @@ test('recipes store what they were given at the call', async () => {
     expect([textsIn('/lock'), textsIn('/pool/leases'), textsIn('/round')]).toEqual([
       ['label'],
       ['label'],
-      ['label', ''],
+      ['label', expect.stringMatching(/^member-/)],
     ]);
 
     const list = scrambling(
