@@ -1,6 +1,7 @@
 import type { JsonOf } from '../../api/procedures.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { isAscii, type Octets, octetsToBytes } from '../../base/util/bytes.ts';
+import { DECIMAL, INT, LONG, type NumberFormat } from '../../base/model/number-formats.ts';
+import { isAscii, type Octets, octetsFromBytes, octetsToBytes } from '../../base/util/bytes.ts';
 import { messageOf, orElse, orUndefined } from '../../base/util/exceptions.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { isThenable } from '../../base/validation/rules.ts';
@@ -40,6 +41,7 @@ interface Traits {
   readonly isPlain?: boolean;
   /** What `decode` applies to the parsed JSON. */
   readonly check?: (value: unknown) => unknown;
+  readonly format?: NumberFormat;
 }
 
 const TRAITS: unique symbol = Symbol.for('zab-ensemble.codec-traits');
@@ -105,66 +107,38 @@ const ANY_VALUE: StandardSchema<unknown> = { '~standard': { version: 1, validate
 
 const parse = (data: Uint8Array): unknown => JSON.parse(strict.decode(data));
 
+function numeric(format: NumberFormat): Codec<number> {
+  const encode = (value: number): Uint8Array | string => {
+    if (typeof value !== 'number' || !format.holds(value))
+      throw new RangeError(`${show(value)} is not ${format.range}`);
+    const data = format.write(value);
+    if (format === DECIMAL) return data;
+    // A small array stays in V8's heap, unlike a Buffer.
+    const bytes = new Uint8Array(data.length);
+    for (let i = 0; i < data.length; i++) bytes[i] = data.charCodeAt(i);
+    return bytes;
+  };
+  const decode = (data: Uint8Array): number => format.read(octetsFromBytes(data));
+  return Object.freeze(withTraits({ isPlain: true, format }, { encode, decode }));
+}
+
 /** A number as decimal text, as kazoo's `Counter` stores it. */
-export const decimal: Codec<number> = plain<number>({
-  encode: (value) => String(checkedNumber(value)),
-  decode: (data) => {
-    const digits = strict.decode(data).trim();
-    if (!/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(digits)) throw new TypeError('it is not a decimal number');
-    return checkedNumber(Number(digits));
-  },
-});
+export const decimal: Codec<number> = numeric(DECIMAL);
 
 /** A 32-bit integer, as Curator's `SharedCount` stores it. */
-export const int: Codec<number> = plain<number>({
-  encode: (value) => {
-    if (typeof value !== 'number' || (value | 0) !== value)
-      throw new RangeError(`${show(value)} is not a 32-bit integer`);
-    return filled(4, (view) => view.setInt32(0, value));
-  },
-  decode: (data) => viewOf(data, 4).getInt32(0),
-});
+export const int: Codec<number> = numeric(INT);
 
 /**
  * A 64-bit integer, as Curator's `DistributedAtomicLong` stores it. Only safe integers (up to 2^53 - 1) are supported.
  */
-export const long: Codec<number> = plain<number>({
-  encode: (value) => {
-    if (!Number.isSafeInteger(value)) throw new RangeError(`${show(value)} is not a safe integer (at most 2^53 - 1)`);
-    return filled(8, (view) => view.setBigInt64(0, BigInt(value)));
-  },
-  decode: (data) => {
-    const value = viewOf(data, 8).getBigInt64(0);
-    if (!Number.isSafeInteger(Number(value))) throw new RangeError(`${value} is above 2^53 - 1`);
-    return Number(value);
-  },
-});
+export const long: Codec<number> = numeric(LONG);
+
+/** Undefined unless the codec is `int`, `long` or `decimal`. */
+export const numberFormatOf = (codec: object): NumberFormat | undefined => traitsOf(codec).format;
 
 function checkedBytes(value: Uint8Array): Uint8Array {
   if (!(value instanceof Uint8Array)) throw new TypeError(`${show(value)} is not a Uint8Array`);
   return value;
-}
-
-function checkedNumber(value: number): number {
-  const isExact = Number.isInteger(value) ? Number.isSafeInteger(value) : Number.isFinite(value);
-  if (!isExact) throw new RangeError(`${show(value)} is not a finite number in the safe range`);
-  return value;
-}
-
-/** Integers pass through this memory, because a view of a small array makes V8 move that array out of its heap. */
-const scratch = new Uint8Array(8);
-const scratchView = new DataView(scratch.buffer);
-
-function filled(size: number, fill: (view: DataView) => void): Uint8Array {
-  fill(scratchView);
-  return scratch.slice(0, size);
-}
-
-/** The view is valid until the next call. */
-function viewOf(data: Uint8Array, size: number): DataView {
-  if (data.length !== size) throw new RangeError(`it has ${data.length} bytes instead of ${size}`);
-  scratch.set(data);
-  return scratchView;
 }
 
 /** Returns `codec`, or throws BAD_ARGUMENTS if it is not a codec. A schema of Zod has `encode` and `decode` too. */
@@ -291,6 +265,8 @@ export function undecodable(path: string, cause: unknown): ZabError {
 
 /** `decode` for data as the tree stores it. ASCII is its own text, so JSON rarely needs a detour through bytes. */
 export function octetsDecoder<T>(codec: Codec<T, never>): (data: Octets) => T {
+  const { format } = traitsOf(codec);
+  if (format !== undefined) return format.read as (data: Octets) => T;
   return (data) => (isPlainJson(codec) && isAscii(data) ? JSON.parse(data) : decodedBy(codec, octetsToBytes(data)));
 }
 

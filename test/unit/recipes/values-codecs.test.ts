@@ -19,6 +19,15 @@ describe('a codec', () => {
     expect([...bytes.decode(stored(bytes, Uint8Array.of(0, 255)))]).toEqual([0, 255]);
   });
 
+  it("stores a long as two's complement at the edges of its words", () => {
+    for (const edge of [0, 2 ** 31, 2 ** 32, 2 ** 53 - 2])
+      for (const value of [edge - 1, edge, edge + 1, -1 - edge, 0 - edge, 1 - edge]) {
+        const data = Buffer.alloc(8);
+        data.writeBigInt64BE(BigInt(value));
+        expect([[...stored(long, value)], long.decode(data)]).toEqual([[...data], value]);
+      }
+  });
+
   it('rejects what it cannot encode or decode', () => {
     const refused: (() => unknown)[] = [
       () => json().encode(undefined),
