@@ -23,6 +23,10 @@ const sessions = (count: number): Promise<Session[]> =>
 const atFollower = (): Promise<Session> => sim.openSession(sim.servers.find((id) => id !== sim.leader)!);
 const pause = (ms: number): Promise<void> => new Promise((resolve) => sim.clock.setTimer(ms, () => resolve()));
 
+/** The leader does not have this codec, so each addition is a compare-and-set. */
+const counterOf = (session: Session, initial = 0): Counter =>
+  new Counter(session, PATH, { codec: { ...decimal }, initial });
+
 /** The number of transactions, including those that failed. */
 async function costOf(work: () => Promise<unknown>): Promise<number> {
   const before = tree().lastZxid;
@@ -47,7 +51,7 @@ function repeating(call: () => Promise<unknown>): () => Promise<number> {
 
 /** Every compare-and-set loop, with a new recipe object for each call. */
 const loops: [string, (session: Session) => Promise<unknown>][] = [
-  ['Counter.add', (session) => new Counter(session, PATH).add()],
+  ['Counter.add', (session) => counterOf(session).add()],
   [
     'SharedValue.update',
     (session) => new SharedValue(session, PATH, { codec: json<number>(), initial: 0 }).update((n) => n + 1),
@@ -83,10 +87,10 @@ describe('the updates of different objects', () => {
     const session = await atFollower();
     const results = await sim.run(
       Promise.allSettled([
-        new Counter(session, PATH, { initial: 10 }).add(),
+        counterOf(session, 10).add(),
         new SharedValue(session, PATH, { codec: text, initial: '' }).update((digits) => `${digits}0`),
         new SharedValue(session, PATH, { codec: json(() => JSON.parse('{')), initial: 0 }).update(() => 0),
-        new Counter(session, PATH).add(),
+        counterOf(session).add(),
       ]),
     );
     expect(results).toMatchObject([
@@ -123,7 +127,7 @@ async function stalled(count: number, duration = 500): Promise<Session> {
 
 describe('the queue', () => {
   it('is not used without contention', async () => {
-    const counter = new Counter(await atFollower(), PATH);
+    const counter = counterOf(await atFollower());
     await sim.run(counter.add());
     const inSequence = async () => {
       for (let i = 0; i < 20; i++) await counter.add();
@@ -132,7 +136,7 @@ describe('the queue', () => {
   });
 
   it('costs little more than one transaction for each call of busy sessions', async () => {
-    const stops = (await sessions(3)).map((session) => repeating(() => new Counter(session, PATH).add()));
+    const stops = (await sessions(3)).map((session) => repeating(() => counterOf(session).add()));
     const cost = await costOf(() => pause(1500));
     await Promise.all(stops.map((stop) => stop()));
     expect(cost / Number(tree().getData(PATH)!.text())).toBeLessThan(1.5);
@@ -143,18 +147,26 @@ describe('the queue', () => {
     [1, 10 ** 9, 6000],
   ])('drops %i stalled tickets that ask for %i ms in one wait', async (count, duration, timeout) => {
     await stalled(count, duration);
-    const adds = (await sessions(3)).map((session) => new Counter(session, PATH).add(1, { timeout }));
+    const adds = (await sessions(3)).map((session) => counterOf(session).add(1, { timeout }));
     expect((await sim.run(Promise.all(adds))).sort()).toEqual([1, 2, 3]);
     await sim.until(() => tree().exists(QUEUE) === undefined, 1000);
+  });
+
+  it('delays the additions that the leader computes by one turn if its tickets have stalled', async () => {
+    await stalled(20);
+    const adds = (await sessions(3)).map((session) => new Counter(session, PATH).add(1, { timeout: 1000 }));
+    expect([(await sim.run(Promise.all(adds))).sort(), tickets()]).toEqual([[1, 2, 3], []]);
   });
 
   it.each(['pause', 'crash'])('moves on after a %s of the process at its front', async (fault) => {
     const victim = sim.servers.find((id) => id !== sim.leader)!;
     const session = await sim.openSession(victim, { timeout: 40_000 });
-    const counter = new Counter(await sim.openSession(sim.leader!), PATH);
+    const counter = counterOf(await sim.openSession(sim.leader!));
     const stop = repeating(() => counter.add(1, { timeout: 1500 }));
     await sim.advance(100);
-    new Counter(session, PATH).add().catch(() => {});
+    counterOf(session)
+      .add()
+      .catch(() => {});
     await sim.until(() => tickets().some((name) => name.startsWith(session.id.toString(16))));
     if (fault === 'pause') sim.pause(victim, 5000);
     else sim.crash(victim);
@@ -165,7 +177,7 @@ describe('the queue', () => {
 
   it('loses the ticket of a call that is cancelled, which is not done', async () => {
     await stalled(1);
-    await expect(sim.run(new Counter(await atFollower(), PATH).add(1, { timeout: 200 }))).rejects.toMatchObject({
+    await expect(sim.run(counterOf(await atFollower()).add(1, { timeout: 200 }))).rejects.toMatchObject({
       code: 'OPERATION_TIMEOUT',
       outcome: 'not-done',
     });
@@ -173,8 +185,8 @@ describe('the queue', () => {
     expect([tickets().length, tree().getData(PATH)!.text()]).toEqual([1, '0']);
   });
 
-  it('gives a slow update function a turn that is long enough', async () => {
-    const counter = new Counter(await sim.openSession(sim.leader!), PATH);
+  it.each([decimal, { ...decimal }])('gives a slow update function a turn that is long enough (%#)', async (codec) => {
+    const counter = new Counter(await sim.openSession(sim.leader!), PATH, { codec });
     const stop = repeating(() => counter.add().then(() => pause(50)));
     const value = new SharedValue(await atFollower(), PATH, { codec: decimal, initial: 0 });
     const slow = value.update((n) => pause(1500).then(() => n + 1_000_000), { timeout: 10_000 });
@@ -188,13 +200,13 @@ describe('a queue that an operator has changed', () => {
   it('is skipped by a session that may not join it', async () => {
     const owner = await stalled(1, 5000);
     await sim.run(owner.setAcl(QUEUE, [{ perms: 1, scheme: 'world', id: 'anyone' }]));
-    expect(await sim.run(new Counter(await atFollower(), PATH).add(1, { timeout: 400 }))).toBe(1);
+    expect(await sim.run(counterOf(await atFollower()).add(1, { timeout: 400 }))).toBe(1);
   });
 
   it('gets only one ticket from a session that may not delete them', async () => {
     const owner = await stalled(1);
     await sim.run(owner.setAcl(QUEUE, [{ perms: 7, scheme: 'world', id: 'anyone' }]));
-    const counter = new Counter(await atFollower(), PATH);
+    const counter = counterOf(await atFollower());
     for (let i = 0; i < 3; i++) await sim.run(counter.add()).then(() => sim.advance(100));
     expect(tickets()).toHaveLength(2);
   });
@@ -206,7 +218,7 @@ describe('a queue that an operator has changed', () => {
       if (path.startsWith(QUEUE)) await operator.deleteTree(PATH);
       return session.create(path, ...rest);
     };
-    expect(await sim.run(new Counter(replaced(session, { create }), PATH, { initial: 10 }).add())).toBe(11);
+    expect(await sim.run(counterOf(replaced(session, { create }), 10).add())).toBe(11);
     await sim.advance(120_000);
     expect(tree().getData(PATH)?.text()).toBe('11');
   });

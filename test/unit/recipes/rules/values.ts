@@ -51,8 +51,9 @@ class Tallies {
 const adding =
   (tallies: Tallies): Contender =>
   async ({ source, clock, sleep, chance, label, turn }) => {
-    const number = new Counter(source, '/counter', { clock });
     const place = PLACES.indexOf(label);
+    // With a codec that the leader does not have, an addition is a compare-and-set.
+    const number = new Counter(source, '/counter', { clock, codec: place % 2 === 0 ? decimal : { ...decimal } });
     const add = async (): Promise<void> => {
       const before = [...tallies.least];
       tallies.most[place]++;
@@ -182,7 +183,8 @@ export const fairCounter: Rule = (options) =>
       (await source.ready()).createPath('/fair/mark-turns/stalled_500_', null, { mode: 'ephemeralSequential' });
     return async (client) => {
       const { source, sleep, chance, label, turn } = client;
-      const add = (): Promise<void> => new Counter(source, '/fair').add().then(turn);
+      // The leader does not have this codec, so the sessions take turns.
+      const add = (): Promise<void> => new Counter(source, '/fair', { codec: { ...decimal } }).add().then(turn);
       /** Pauses after a failure, because the calls of a stopped node fail at once. */
       const round = (): Promise<boolean> =>
         Promise.all(Array.from({ length: CALLS }, add)).then(
