@@ -89,6 +89,8 @@ async function inShortTurns(
 function print(rounds: readonly (readonly Pair[])[]): void {
   const all = rounds.flat();
   const { what, unit, show } = all[0][0];
+  if (all.flat().some(({ value }) => value.runs === 0))
+    return console.log(`  ${what.padEnd(46)} ${dim('skipped: one of the builds has no result')}`);
   const [now, before] = [0, 1].map((build) => show(spread(all.map((pair) => pair[build].value.median)).median));
   const ratios = spread(
     rounds.map(

@@ -25,6 +25,7 @@ import { silent } from './silent.ts';
 import { single } from './single.ts';
 import { testEnsemble } from './test-ensemble.ts';
 import { versus } from './versus.ts';
+import { width } from './width/row.ts';
 import { writes } from './writes.ts';
 
 const ROWS: readonly Row[] = [
@@ -54,12 +55,14 @@ const ROWS: readonly Row[] = [
   host,
   changes,
   testEnsemble,
+  width,
 ];
 
-const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir DIR] [--against DIR] [--rounds NUMBER]
+const USAGE = `npm run bench -- [--quick] [--only NAME] [--cases PATTERN] [--znodes NUMBER] [--dir DIR] [--against DIR] [--rounds NUMBER]
 
   --quick          one short run of each, after the same warm-up
   --only NAME      one row: ${ROWS.map((row) => row.name).join(', ')}; may be given more than once
+  --cases PATTERN  a regular expression that selects cases of the row "width", such as "^queue.*network"
   --znodes NUMBER  tree size of the row "big" (default: 1000000)
   --dir DIR        where the replicas keep their data (default: the temporary directory)
   --against DIR    a checkout of an earlier release after "npm ci && npm run build"; alternates between both builds
@@ -91,6 +94,7 @@ async function main(): Promise<void> {
     options: {
       quick: { type: 'boolean', default: false },
       only: { type: 'string', multiple: true },
+      cases: { type: 'string' },
       znodes: { type: 'string' },
       dir: { type: 'string', default: tmpdir() },
       against: { type: 'string' },
@@ -106,6 +110,7 @@ async function main(): Promise<void> {
   const settings: Settings = {
     folder: values.dir,
     quick: values.quick,
+    cases: values.cases === undefined ? undefined : new RegExp(values.cases, 'i'),
     znodes: values.znodes === undefined ? undefined : Number(values.znodes),
   };
   console.log(`${await describe(values.dir)}\n`);

@@ -5,6 +5,8 @@ export interface Settings {
   /** Folder for the data of replicas. */
   readonly folder: string;
   readonly quick: boolean;
+  /** Selects the cases of a row that has many. */
+  readonly cases?: RegExp;
   /** How many znodes a row has that asks for it. */
   readonly znodes?: number;
   /** Leaves out Apache ZooKeeper: only builds of this project are compared. */

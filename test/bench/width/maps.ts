@@ -1,0 +1,214 @@
+import { bytes, type Codec, decimal, int, json, Lock, long, SharedMap, text } from 'zab-ensemble/recipes';
+import { BOTH, type Case, NODE, SESSIONS, timed } from './case.ts';
+import {
+  all,
+  document,
+  fill,
+  inBatches,
+  NOT_ASCII,
+  nothing,
+  openMap,
+  queueOf,
+  range,
+  untilChildren,
+  user,
+} from './shapes.ts';
+import type { Stage } from './stage.ts';
+
+const HOUR = { ttl: 3_600_000 };
+
+async function filledMap(stage: Stage, count: number): Promise<SharedMap<unknown>> {
+  await fill(stage, count);
+  return openMap(stage, json());
+}
+
+async function counts(stage: Stage, count: number): Promise<SharedMap<number>> {
+  await fill(stage, count, () => '0');
+  return openMap(stage, decimal);
+}
+
+/** Does what a schema library does: returns a copy, with the defaults for what is missing. */
+const schema = (defaults: object): Codec<unknown> =>
+  json((value): unknown => ({ ...defaults, ...structuredClone(value as object) }));
+
+const settingOf = (what: string, codec: Codec<unknown>, make: (kilobytes: number) => unknown, through = BOTH): Case =>
+  timed(`map.set of n KB, ${what}, per KB`, through, 20, async (stage, n) => {
+    const [map, value] = [await openMap(stage, codec), make(n)];
+    return stage.repeat(n, (turn) => map.set(`key-${turn % 20}`, value));
+  });
+
+const VALUES: Case[] = [
+  settingOf('JSON', json(), document, SESSIONS),
+  settingOf('JSON that is not ASCII', json(), (n) => document(n, NOT_ASCII)),
+  settingOf('JSON with many keys', json(), (n) => Object.fromEntries(range(70 * n).map((i) => [`key-${i}`, i])), NODE),
+  settingOf('a schema', schema({}), document, NODE),
+  settingOf('a schema with a default', schema({ isActive: true }), document, NODE),
+  settingOf('text', text, (n) => 'x'.repeat(1000 * n)),
+  settingOf('bytes', bytes, (n) => new Uint8Array(1000 * n)),
+  timed('map.set of JSON with n levels, each', NODE, 90, async (stage, n) => {
+    const [map, value] = [await openMap(stage, json()), range(n).reduce<unknown>((inner) => ({ inner }), 0)];
+    return stage.repeat(n, () => map.set('key', value));
+  }),
+  timed('map.update of n KB, per KB', BOTH, 20, async (stage, n) => {
+    const map = await openMap(stage, json<object>());
+    await map.set('key', document(n));
+    return stage.repeat(n, (turn) => map.update('key', (old) => ({ ...old, turn })));
+  }),
+  timed('map.get of n KB', NODE, 20, async (stage, n) => {
+    const map = await openMap(stage, json());
+    await map.set('key', document(n));
+    return stage.read(() => map.get('key'));
+  }),
+  timed('map.expire of n KB', SESSIONS, 5, async (stage, n) => {
+    const map = await openMap(stage, json());
+    await all(20, (i) => map.set(`key-${i}`, document(n), HOUR));
+    return stage.repeat(20, () => all(20, (i) => map.expire(`key-${i}`, HOUR.ttl)));
+  }),
+  timed('map.set, keys of n characters, not ASCII', BOTH, 100, async (stage, n) => {
+    const map = await openMap(stage, int);
+    return stage.repeat(100, () => all(100, (i) => map.set(`${i}`.padEnd(n, 'é/商'), i)));
+  }),
+];
+
+const KEYS: Case[] = [
+  timed('map.open with n keys, each', SESSIONS, 2000, async (stage, n) => {
+    await fill(stage, n);
+    return stage.once(n, () => openMap(stage, json()));
+  }),
+  timed('map.set of n new keys, each', SESSIONS, 1000, async (stage, n) => {
+    const map = await openMap(stage, json());
+    return stage.once(n, () => inBatches(n, (i) => map.set(`key-${i}`, user(i))));
+  }),
+  timed('map.delete of n keys, each', SESSIONS, 1000, async (stage, n) => {
+    const map = await filledMap(stage, n);
+    return stage.once(n, () => inBatches(n, (i) => map.delete(`key-${i}`)));
+  }),
+  timed('map.get among n keys', BOTH, 2000, async (stage, n) => {
+    const map = await filledMap(stage, n);
+    return stage.read((i) => map.get(`key-${(i * 7919) % n}`));
+  }),
+  timed('map iteration over n keys, each', NODE, 2000, async (stage, n) => {
+    const map = await filledMap(stage, n);
+    return stage.repeat(n, () => [...map]);
+  }),
+  timed('map.update among n keys', SESSIONS, 1000, async (stage, n) => {
+    const map = await counts(stage, n);
+    return stage.repeat(32, (turn) => all(32, (i) => map.update(`key-${(32 * turn + i) % n}`, (old = 0) => old + 1)));
+  }),
+  timed('map.trySet and sync among n keys', BOTH, 1000, async (stage, n) => {
+    const map = await filledMap(stage, n);
+    return stage.repeat(1, (turn) => map.trySet('key-0', turn, map.versionOf('key-0')).then(() => map.sync()));
+  }),
+  timed('map.set with ttl among n such keys', SESSIONS, 1000, async (stage, n) => {
+    const map = await openMap(stage, int);
+    await inBatches(n, (i) => map.set(`key-${i}`, i, HOUR));
+    return stage.repeat(32, (turn) => all(32, (i) => map.set(`key-${(32 * turn + i) % n}`, i, HOUR)));
+  }),
+  timed('map.size and ttlOf among n keys with ttl', NODE, 1000, async (stage, n) => {
+    const map = await openMap(stage, int);
+    await inBatches(n, (i) => map.set(`key-${i}`, i, HOUR));
+    return stage.read(() => map.size && map.ttlOf('key-0'));
+  }),
+  timed('map, n keys are set and expire, each', BOTH, 500, async (stage, n) => {
+    const map = await openMap(stage, int);
+    return stage.once(n, async () => {
+      await inBatches(n, (i) => map.set(`key-${i}`, i, { ttl: 50 + (i % 100) }));
+      // The map keeps one child of its own.
+      await untilChildren(stage, stage.path, 1);
+    });
+  }),
+  timed('map.unreadable with n such keys', NODE, 100, async (stage, n) => {
+    await fill(stage, n, () => 'no JSON');
+    const map = await openMap(stage, json());
+    return stage.read(() => map.unreadable.get('key-0'));
+  }),
+];
+
+const TRANSACTIONS: Case[] = [
+  timed('map.transaction on n keys, each', SESSIONS, 100, async (stage, n) => {
+    const map = await counts(stage, n);
+    return stage.repeat(n, () =>
+      map.transaction((tx) => {
+        for (const i of range(n)) tx.set(`key-${i}`, tx.get(`key-${i}`)! + 1);
+      }),
+    );
+  }),
+  timed('map.transaction, n at once on two keys, each', BOTH, 100, async (stage, n) => {
+    const map = await counts(stage, 2);
+    return stage.repeat(n, () => all(n, (i) => map.transaction((tx) => tx.set(`key-${i % 2}`, tx.get('key-0')! + 1))));
+  }),
+  timed('map.transaction on n maps, each', BOTH, 20, async (stage, n) => {
+    const maps = await all(n, (i) => openMap(stage, int, `${stage.path}/${i}`));
+    return stage.repeat(n, () =>
+      maps[0].transaction((tx) => {
+        for (const map of maps) tx.in(map).set('key', (tx.in(map).get('key') ?? 0) + 1);
+      }),
+    );
+  }),
+  timed('map.transaction with n puts, each', BOTH, 50, async (stage, n) => {
+    const map = await openMap(stage, int);
+    const queue = queueOf({ session: stage.session, path: `${stage.path}-queue` });
+    return stage.repeat(n, (turn) =>
+      map.transaction((tx) => {
+        for (const i of range(n)) tx.put(queue, i, { id: `${turn}-${i}` });
+      }),
+    );
+  }),
+  timed('map.set, n at once with a fence, each', BOTH, 100, async (stage, n) => {
+    const map = await openMap(stage, int);
+    const lock = new Lock(stage.session, `${stage.path}-lock`);
+    return lock.run((fence) => stage.repeat(n, () => all(n, (i) => map.set(`key-${i}`, i, { fence }))));
+  }),
+  timed('map.update of one key by n sessions, each', BOTH, 4, async (stage, n) => {
+    const sessions = await stage.sessions(n);
+    const maps = await all(n, async (i) => stage.own(await SharedMap.open(sessions[i], stage.path, { codec: int })));
+    return stage.repeat(n, () => all(n, (i) => maps[i].update('key', (old = 0) => old + 1)));
+  }),
+];
+
+const incrementOf = (name: string, codec: Codec<unknown>, options = {}, through = BOTH): Case =>
+  timed(`map.increment of n keys, ${name}, each`, through, 100, async (stage, n) => {
+    const map = (await openMap(stage, codec)) as SharedMap<number>;
+    return stage.repeat(n, () => all(n, (i) => map.increment(`key-${i}`, undefined, options)));
+  });
+
+const INCREMENTS: Case[] = [
+  incrementOf('int', int, {}, SESSIONS),
+  incrementOf('long', long),
+  incrementOf('decimal', decimal),
+  incrementOf('ttl', int, HOUR, SESSIONS),
+  incrementOf('ttl and keepTtl', int, { ...HOUR, keepTtl: true }),
+  timed('map.increment of one key beside n', SESSIONS, 2000, async (stage, n) => {
+    const map = await counts(stage, n);
+    return stage.repeat(32, () => all(32, () => map.increment('key-0')));
+  }),
+  timed('map.increment, n at once with a fence, each', BOTH, 100, async (stage, n) => {
+    const map = await openMap(stage, int);
+    const lock = new Lock(stage.session, `${stage.path}-lock`);
+    return lock.run((fence) => stage.repeat(n, () => all(n, () => map.increment('key', 2, { fence }))));
+  }),
+].map((given) => ({ ...given, isMissing: !('increment' in SharedMap.prototype) }));
+
+const CROWDS: Case[] = [
+  timed('map.open of n empty maps, each', BOTH, 30, (stage, n) =>
+    stage.once(n, () => all(n, (i) => openMap(stage, int, `${stage.path}/${i}`))),
+  ),
+  timed('map.set on n maps in turn', SESSIONS, 30, async (stage, n) => {
+    const maps = await all(n, (i) => openMap(stage, int, `${stage.path}/${i}`));
+    await all(n, (i) => maps[i].set('key', 0));
+    return stage.repeat(1, (turn) => maps[turn % n].set('key', turn));
+  }),
+  timed('map.set beside n unclosed opens of its path', BOTH, 5, async (stage, n) => {
+    const map = await filledMap(stage, 100);
+    // The library is free to refuse further opens.
+    for (const _ of range(n)) await openMap(stage, json()).catch(nothing);
+    return stage.repeat(32, () => all(32, (i) => map.set(`key-${i}`, user(i))));
+  }),
+  timed('map.set with n listeners, each', NODE, 100, async (stage, n) => {
+    const map = await openMap(stage, int);
+    for (const _ of range(n)) map.on('change', () => {});
+    return stage.repeat(32 * n, (turn) => all(32, (i) => map.set(`key-${i}`, turn)));
+  }),
+];
+
+export const MAPS: readonly Case[] = [...VALUES, ...KEYS, ...TRANSACTIONS, ...INCREMENTS, ...CROWDS];
