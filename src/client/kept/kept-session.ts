@@ -74,6 +74,8 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   readonly #min: number;
   readonly #max: number;
   readonly #closing = new AbortController();
+  /** The calls that wait for a session. They are no listeners, because the emitter copies its list to remove one. */
+  readonly #readyCalls = new Set<(session: Session) => void>();
   readonly #done: Promise<void>;
   /** Why the last attempt to open a session failed. */
   #failure: unknown;
@@ -131,10 +133,10 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     const wait = new Wait({ clock: this.#clock, source: this }, options);
     try {
       return await abortable<Session>(wait.signal, (resolve, reject) => {
-        this.on('session', resolve);
+        this.#readyCalls.add(resolve);
         const unsubscribe = onAbort(this.#closing.signal, () => reject(this.#closing.signal.reason));
         return () => {
-          this.off('session', resolve);
+          this.#readyCalls.delete(resolve);
           unsubscribe();
         };
       });
@@ -169,6 +171,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
         this.current = session;
         this.#failure = undefined;
         if (!signal.aborted) this.emit('session', session);
+        for (const resolve of this.#readyCalls) resolve(session);
         pause = this.#min;
         const unfollow = this.#drain.follow(internalsOf(session).drain);
         await whenOver(session, signal).catch(() => {});

@@ -3,6 +3,7 @@ import {
   Group,
   IdAllocator,
   json,
+  keepSession,
   mirrorTree,
   Partitioner,
   Registration,
@@ -15,7 +16,7 @@ import { BOTH, type Case, NODE, SESSIONS, timed } from './case.ts';
 import { Arrivals, all, document, fill, nothing, range, untilAborted } from './shapes.ts';
 import type { Stage } from './stage.ts';
 
-/* Values, groups, partitioners, schedules and mirrors. */
+/* Values, groups, partitioners, schedules, mirrors and kept sessions. */
 
 const VALUES: Case[] = [
   timed('Counter.add, n at once, each', SESSIONS, 100, (stage, n) => {
@@ -128,4 +129,9 @@ const MIRRORS: Case[] = [
   }),
 ];
 
-export const RECIPES: readonly Case[] = [...VALUES, ...GROUPS, ...SCHEDULES, ...MIRRORS];
+const KEPT = timed('keepSession, n calls wait for a session, each', BOTH, 1000, (stage, n) => {
+  const kept = stage.own(keepSession((signal) => stage.server.openSession({ signal })));
+  return stage.once(n, () => all(n, () => kept.ready()));
+});
+
+export const RECIPES: readonly Case[] = [...VALUES, ...GROUPS, ...SCHEDULES, ...MIRRORS, KEPT];

@@ -47,6 +47,15 @@ it('retries when no session can be opened, and a wait for one can be aborted', a
   await sim.run(kept.close());
 });
 
+it('makes no listeners of the calls that wait, which would be slow to remove and which the application can remove', async () => {
+  const kept = keepSession((signal) => node.openSession({ signal }), { clock: sim.machine(1).clock });
+  const calls = [kept.ready(), kept.ready({ timeout: 60_000 })];
+  expect(kept.eventNames()).toEqual([]);
+  kept.removeAllListeners();
+  for (const session of await sim.run(Promise.all(calls))) expect(session).toBe(kept.current);
+  await sim.run(kept.close());
+});
+
 it('opens no other session because a listener throws', async () => {
   const clock = sim.machine(1).clock;
   let opened = 0;
