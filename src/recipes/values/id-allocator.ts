@@ -10,11 +10,11 @@ import type { WaitSubject } from '../../client/kept/wait.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { until } from '../../io/async/waits.ts';
+import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { checkSession } from '../runtime/options.ts';
-import { retried, unlessUnknown } from '../runtime/retry.ts';
+import { isUnknown, retried } from '../runtime/retry.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import type { Plan } from '../runtime/writer/plan.ts';
 import type { Planner } from '../runtime/writer/round.ts';
@@ -49,6 +49,12 @@ interface Block {
   readonly last: number;
 }
 
+/** A call of `next` that has found no id. */
+interface Waiter {
+  readonly resolve: (id: number) => void;
+  readonly reject: (error: unknown) => void;
+}
+
 /**
  * Allocates unique ids, starting at 1, that never repeat even after crashes. It reserves a block of ids per request,
  * and prefetches the next block before the current one runs out.
@@ -63,7 +69,8 @@ export class IdAllocator {
   readonly #subject: WaitSubject;
   #block: Block = { next: 1, last: 0 };
   #spare: Block | undefined;
-  #reserving: Promise<unknown> | undefined;
+  #isReserving = false;
+  readonly #waiters = new Set<Waiter>();
   /** The highest id known to be reserved, and the czxid of the znode that reported it. */
   #highest = Number.NEGATIVE_INFINITY;
   #czxid: Long | undefined;
@@ -98,16 +105,33 @@ export class IdAllocator {
   next(options?: WaitOptions): Promise<number> {
     // A shutdown finishes the call however many blocks it takes, but an id that is at hand needs no write.
     const isWrite = this.#block.next > this.#block.last && this.#spare === undefined;
-    return withWaitOptions({ ...this.#subject, isWrite }, options, async ({ signal }) => {
-      for (;;) {
-        const id = this.#take();
-        if (id !== undefined) return id;
-        const loss = this.#loss;
-        this.#loss = undefined;
-        if (loss !== undefined) throw loss;
-        await until(signal, this.#reserve());
-      }
+    return withWaitOptions(
+      { ...this.#subject, isWrite },
+      options,
+      async (wait) => this.#take() ?? this.#wait(wait.signal),
+    );
+  }
+
+  #wait(signal: AbortSignal): Promise<number> {
+    return abortable<number>(signal, (resolve, reject) => {
+      const waiter = { resolve, reject };
+      this.#waiters.add(waiter);
+      if (!this.#isReserving) this.#serve();
+      return () => this.#waiters.delete(waiter);
     });
+  }
+
+  /** Answers the waiters in order, up to the first that needs another block. */
+  #serve(): void {
+    for (const { resolve, reject } of this.#waiters) {
+      const id = this.#take();
+      if (id !== undefined) resolve(id);
+      else if (this.#loss === undefined) return void this.#reserve();
+      else {
+        reject(this.#loss);
+        this.#loss = undefined;
+      }
+    }
   }
 
   #take(): number | undefined {
@@ -118,21 +142,25 @@ export class IdAllocator {
     const { next, last } = this.#block;
     if (next > last) return undefined;
     this.#block.next++;
-    // An error is reported to the call that finds no id left.
-    if (last - next < this.#size / 2 && this.#spare === undefined && this.#loss === undefined)
-      this.#reserve().catch(() => {});
+    if (last - next < this.#size / 2 && this.#spare === undefined && this.#loss === undefined) void this.#reserve();
     return next;
   }
 
   /** After a lost reply the block might be reserved, so the next reservation takes another. */
-  #reserve(): Promise<unknown> {
-    this.#reserving ??= this.#writer
-      .submit<Reading<number>>(new WriteCall({ isBackground: true }, this.#subject))
-      .then((found) => this.#reserved(found), unlessUnknown)
-      .finally(() => {
-        this.#reserving = undefined;
-      });
-    return this.#reserving;
+  async #reserve(): Promise<void> {
+    if (this.#isReserving) return;
+    this.#isReserving = true;
+    try {
+      this.#reserved(await this.#writer.submit<Reading<number>>(new WriteCall({ isBackground: true }, this.#subject)));
+    } catch (error) {
+      // An error that no call waits for is dropped. The call that finds no id left makes another attempt.
+      if (!isUnknown(error)) {
+        for (const { reject } of this.#waiters) reject(error);
+        this.#waiters.clear();
+      }
+    }
+    this.#isReserving = false;
+    this.#serve();
   }
 
   /** Creates the znode unless it was lost. */

@@ -1,3 +1,4 @@
+import { promiseHooks } from 'node:v8';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Counter, IdAllocator, int, json, type KeptSession, keepSession, SharedValue } from 'zab-ensemble/recipes';
@@ -206,6 +207,27 @@ describe('ids', () => {
     expect(new Set([...a, ...b]).size).toBe(2000);
     for (const ids of [a, b]) expect([...ids].sort((x, y) => x - y)).toEqual(ids);
     expect(sim.node(1).tree.lastZxid.subtract(before).toNumber()).toBeLessThan(60);
+  });
+
+  it('go to a burst of calls in order, and a block wakes only the calls that it serves', async () => {
+    const session = await open();
+    const promisesPerCall = async (count: number): Promise<number> => {
+      const ids = new IdAllocator(session, `/burst-of-${count}`, { ...options, block: 10 });
+      let promises = 0;
+      const stop = promiseHooks.onInit(() => promises++);
+      const got = await sim.run(Promise.all(Array.from({ length: count }, () => ids.next()))).finally(() => stop());
+      expect(got).toEqual(Array.from({ length: count }, (_, i) => i + 1));
+      return promises / count;
+    };
+    expect(await promisesPerCall(1000)).toBeLessThan(2 * (await promisesPerCall(100)));
+  });
+
+  it('skip a call that was aborted while it waited', async () => {
+    const ids = new IdAllocator(await open(), '/ids-with-abort', { ...options, block: 1 });
+    const impatient = new AbortController();
+    const calls = [ids.next(), ids.next({ signal: impatient.signal }).catch(({ code }) => code), ids.next()];
+    impatient.abort();
+    expect(await sim.run(Promise.all(calls))).toEqual([1, 'ABORTED', 2]);
   });
 
   it('are allocated until the reserved ones run out, even after the session has ended', async () => {
