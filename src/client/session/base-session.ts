@@ -24,7 +24,7 @@ import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import type { ZnodeMode } from '../../tree/create-mode.ts';
-import { CONFIG_PATH, parentsOf } from '../../tree/paths.ts';
+import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { announced, currentPayer } from './announcements.ts';
 import { checkedKind, checkedPath } from './arguments.ts';
@@ -115,6 +115,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected readonly sets: SetQueue = new SetQueue(this, this.settler, {
     admit: (call, waiting) => this.admitWaiting(call, waiting),
     release: (call) => this.releaseWaiting(call),
+    parentBytes: (path) =>
+      sizeBound({ op: Op.create, path, data: null, acl: this.#options.defaultAcl, flags: 0, ttl: 0 }),
   });
   protected readonly readyCalls = new ReadyCalls();
   protected readonly closeCalled = new AbortController();
@@ -259,10 +261,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   set(path: string, data: DataInput, options?: CreateOptions & CallOptions): Promise<{ created: boolean }> {
     try {
-      const { defaultAcl } = this.#options;
-      const request = setRequest(path, data, checkOptions(USAGES.set, options, path), defaultAcl);
-      const parentBytes = sizeBound({ ...request, data: null, acl: defaultAcl });
-      const bytes = sizeBound(request) + parentsOf(path).length * parentBytes;
+      const request = setRequest(path, data, checkOptions(USAGES.set, options, path), this.#options.defaultAcl);
+      const bytes = sizeBound(request);
       return this.#asJob(() => this.sets.add(path, this.signalOf(options), bytes, setOperation(path, data, options)));
     } catch (error) {
       return Promise.reject(error);

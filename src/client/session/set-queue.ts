@@ -1,10 +1,9 @@
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { detached } from '../../base/util/detached.ts';
-import { parentsOf } from '../../tree/paths.ts';
 import type { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
-import { existingPaths, mismatchOf, multiOfSets, type SetOperation, type SetSteps, setOne } from './set.ts';
+import { addParents, existingPaths, mismatchOf, multiOfSets, type SetOperation, type SetSteps, setOne } from './set.ts';
 import { namesAttributes } from './set-attributes.ts';
 
 /** The most sets in one transaction, and its size in bytes. Every server accepts a request of that size. */
@@ -13,11 +12,13 @@ const MAX_BATCH_BYTES = 60_000;
 /** How often a batch is planned while other clients create or delete its znodes. Its sets then run one by one. */
 const MAX_BATCH_ATTEMPTS = 3;
 
-/** Counts the waiting calls towards the session's limits. */
+/** Counts the waiting calls towards the session's limits, and measures what they can add to a request. */
 export interface CallLimits {
   /** Counts the call and returns null, or returns its error. `waiting` calls are already counted. */
   admit(call: Call, waiting: number): ZabError | null;
   release(call: Call): void;
+  /** An upper bound on the size of the operation that creates this parent. */
+  parentBytes(path: string): number;
 }
 
 /** What a call does when its turn comes: a `set`, or a function that makes any other call. */
@@ -163,11 +164,14 @@ export class SetQueue {
   /** The first waiting call, which is a set, and the sets after it that fit into the same transaction. */
   #takeSets(): QueuedCall[] {
     const calls: QueuedCall[] = [];
+    // Any parent can be missing, but the transaction creates it only once.
+    const parents = new Set<string>();
     let bytes = 0;
     for (const call of this.#waiting) {
+      if (typeof call.task === 'function' || calls.length === MAX_BATCH_SETS) break;
       bytes += call.bytes;
-      const fits = bytes <= MAX_BATCH_BYTES && calls.length < MAX_BATCH_SETS;
-      if (typeof call.task === 'function' || (calls.length !== 0 && !fits)) break;
+      for (const parent of addParents(parents, call.path)) bytes += this.#limits.parentBytes(parent);
+      if (calls.length !== 0 && bytes > MAX_BATCH_BYTES) break;
       this.#take(call);
       calls.push(call);
     }
@@ -217,7 +221,8 @@ export class SetQueue {
     const created = new Set<string>();
     const found = sets.map(async (set) => {
       const isCreated = created.has(set.path);
-      for (const path of [...parentsOf(set.path), set.path]) created.add(path);
+      addParents(created, set.path);
+      created.add(set.path);
       if (!namesAttributes(set)) return true;
       return existing.has(set.path) ? !(await mismatchOf(this.#steps, this.#session.id, set)) : !isCreated;
     });

@@ -5,7 +5,7 @@ import { Err, isSequential, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Acl, CreateRequest } from '../../base/model/records.ts';
 import type { ZnodeMode } from '../../tree/create-mode.ts';
-import { parentsOf } from '../../tree/paths.ts';
+import { parentOf } from '../../tree/paths.ts';
 import { badArgument } from './arguments.ts';
 import { copyOfOperation } from './copies.ts';
 import { createRequest } from './operations.ts';
@@ -99,9 +99,24 @@ export async function setOne(
   }
 }
 
+/** Adds the parents of `path` that `known` lacks, and returns them from the top. A known path implies its parents. */
+export function addParents(known: Set<string>, path: string): string[] {
+  const added: string[] = [];
+  for (let parent = parentOf(path); parent !== '' && !known.has(parent); parent = parentOf(parent)) {
+    known.add(parent);
+    added.push(parent);
+  }
+  return added.reverse();
+}
+
 /** Which znodes of these sets exist, including their parents. */
 export async function existingPaths(steps: SetSteps, sets: readonly SetOperation[]): Promise<Set<string>> {
-  const paths = [...new Set(sets.flatMap(({ path }) => [...parentsOf(path), path]))];
+  const named = new Set<string>();
+  for (const { path } of sets) {
+    addParents(named, path);
+    named.add(path);
+  }
+  const paths = [...named];
   const found = await Promise.all(paths.map((path) => exists(steps, path, undefined)));
   return new Set(paths.filter((_, index) => found[index]));
 }
@@ -118,10 +133,7 @@ export function multiOfSets(
       operations.push({ type: 'setData', path, data });
       return false;
     }
-    for (const parent of parentsOf(path)) {
-      if (!existing.has(parent)) operations.push({ type: 'create', path: parent });
-      existing.add(parent);
-    }
+    for (const parent of addParents(existing, path)) operations.push({ type: 'create', path: parent });
     operations.push(set);
     existing.add(path);
     return true;

@@ -36,3 +36,21 @@ test('with transparent failover, pipelined sets are applied once each across the
     expect([znode.text(), znode.stat.version]).toEqual(['4', 3]);
   }
 });
+
+test.each(['in process', 'over the network'])('a parent counts once towards the size of a batch (%s)', async (kind) => {
+  const sim = createSimulation({ seed: 1 });
+  onTestFinished(() => sim.close());
+  await sim.start();
+  const session = await (kind === 'in process' ? sim.openSession(1) : sim.connect());
+  /** Resolves to the number of transactions that create 64 znodes. */
+  const transactionsFor = async (pathOf: (i: number) => string): Promise<number> => {
+    const paths = Array.from({ length: 64 }, (_, i) => pathOf(i));
+    await sim.run(Promise.all(paths.map((path) => session.set(path, 'x'))));
+    const stats = await sim.run(Promise.all(paths.map((path) => session.exists(path))));
+    return new Set(stats.map((stat) => `${stat!.czxid}`)).size;
+  };
+  const levels = '/level'.repeat(24);
+  // The first set can start before the others are made.
+  expect(await transactionsFor((i) => `/shared${levels}/${i}`)).toBeLessThanOrEqual(2);
+  expect(await transactionsFor((i) => `/own/${i}${levels}`)).toBeGreaterThan(5);
+});
