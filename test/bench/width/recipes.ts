@@ -129,7 +129,7 @@ const MIRRORS: Case[] = [
   }),
 ];
 
-const KEPT = timed('keepSession, n calls wait for a session, each', BOTH, 1000, (stage, n) => {
+const KEPT = timed('keepSession, n calls wait for a session, each', BOTH, 4000, (stage, n) => {
   const kept = stage.own(keepSession((signal) => stage.server.openSession({ signal })));
   return stage.once(n, () => all(n, () => kept.ready()));
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Acl, CREATOR_ALL_ACL, digestId, OPEN_ACL, Perms } from 'zab-ensemble';
 import { amongZnodes, BOTH, type Case, NODE, REPLICAS, SESSIONS, timed } from './case.ts';
 import { all, document, fill, inBatches, NOT_ASCII, range, untilChildren } from './shapes.ts';
@@ -24,13 +25,17 @@ const WRITES: Case[] = [
     const { session, path } = stage;
     return stage.repeat(n, () => session.createPath(path + '/level'.repeat(n)).then(() => session.deleteTree(path)));
   }),
-  timed('set, a path of n levels', BOTH, 24, (stage, n) => {
+  timed('set, a path of n levels', BOTH, 5, (stage, n) => {
     const parent = stage.path + '/level'.repeat(n);
     return stage.repeat(32, () => all(32, (i) => stage.session.set(`${parent}/${i}`, 'x')));
   }),
   timed('set, a name of n characters, not ASCII', BOTH, 100, (stage, n) => {
     const name = ''.padEnd(n, 'é商');
     return stage.repeat(32, () => all(32, (i) => stage.session.set(`${stage.path}/${name}${i}`, NOT_ASCII)));
+  }),
+  amongZnodes('setData, a burst of n after an idle second, each', ['node', 'thread'], 300, async (stage, n) => {
+    await sleep(1100);
+    return stage.once(n, () => all(n, (i) => stage.session.setData(`${stage.path}/key-${i}`, 'x')));
   }),
   amongZnodes('sequential create beside n', SESSIONS, 1000, (stage) =>
     stage.repeat(32, () =>
