@@ -20,7 +20,7 @@ interface Measured extends Line {
 }
 
 const titleOf = ({ name, through }: Line): string => `${name} (${through})`;
-const microseconds = (time: number): string => (time < 100 ? time.toPrecision(2) : whole(time));
+const microseconds = (time: number): string => (time < 10 ? time.toPrecision(2) : whole(time));
 
 async function runsOf(child: RpcChild<WidthHandlers>, line: Line, folder: string, quick: boolean): Promise<number[][]> {
   const run = (): Promise<number[]> =>
