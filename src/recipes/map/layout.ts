@@ -12,9 +12,9 @@ export const MAX_KEY_LENGTH = 1024;
 const COUNTERS = 64;
 const EMPTY_KEY = '%';
 
-/** A leading dot, the escape character, the separator, and all that ZooKeeper forbids in a path. */
+/** A leading dot, and all that ZooKeeper forbids in a path. The escape character and the separator are escaped too. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are forbidden in paths
-const ESCAPED = /^\.|[%/\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\u{10ffff}]/gu;
+const ESCAPED = /^\.|[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\u{10ffff}]/gu;
 
 /** Keys that are their own name. Most are, and this is the quickest way to tell. */
 const PLAIN = /^[\w:@-][\w.:@-]*$/;
@@ -26,16 +26,19 @@ function escapeCharacter(character: string): string {
 }
 
 /** The name of a key's znode. */
-export const nameOf = (key: string): string =>
-  PLAIN.test(key) ? key : key === '' ? EMPTY_KEY : key.replace(ESCAPED, escapeCharacter);
+export function nameOf(key: string): string {
+  if (PLAIN.test(key)) return key;
+  // URLs have many of these two, and a replacement without a function is several times as fast.
+  return key.replaceAll('%', '%25').replaceAll('/', '%2F').replace(ESCAPED, escapeCharacter) || EMPTY_KEY;
+}
 
 /** The key whose znode has this name. Undefined unless the name is the canonical one, so no two names share a key. */
 export function keyOf(name: string): string | undefined {
   if (name.length <= MAX_KEY_LENGTH && PLAIN.test(name)) return name;
   if (name === EMPTY_KEY) return '';
   try {
-    const key = name.replace(/%u(D[89A-F][\dA-F]{2})|(?:%[\dA-F]{2})+/g, (escaped, surrogate?: string) =>
-      surrogate === undefined ? decodeURIComponent(escaped) : String.fromCharCode(Number.parseInt(surrogate, 16)),
+    const key = decodeURIComponent(
+      name.replace(/%u(D[89A-F][\dA-F]{2})/g, (_, unit: string) => String.fromCharCode(Number.parseInt(unit, 16))),
     );
     return key.length <= MAX_KEY_LENGTH && nameOf(key) === name ? key : undefined;
   } catch {
