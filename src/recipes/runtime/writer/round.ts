@@ -251,6 +251,8 @@ export class Round<Call extends WriteCall> {
       if (transaction.refusals.length > 0) return this.#settlePartly(plan, transaction.refusals);
     }
     for (const call of calls) call.settle();
+    // The callers' next calls would otherwise wait for this round where they have its keys, and miss the shared one.
+    if (this.isOptimistic) for (const lane of this.lanes) this.release(lane);
     return undefined;
   }
 
