@@ -1,27 +1,31 @@
-import { Socket, type SocketConstructorOpts } from 'node:net';
+import { Socket } from 'node:net';
 import { viewOf } from '../../base/util/bytes.ts';
 import { IS_NODE_JS } from '../runtime.ts';
 
 /*
- * Plaintext sockets that read into one shared buffer. An ordinary read allocates a buffer and schedules a tick, which
+ * Sockets that read into one shared buffer. An ordinary read allocates a buffer and schedules a tick, which
  * costs more than most requests. A chunk is valid only during its event, as `SocketHandler.data` specifies.
  */
 
 const MEMORY = new ArrayBuffer(64 * 1024);
 const BUFFER = new Uint8Array(MEMORY);
 
-/** A new socket. The types of Node.js lack most options of its constructor. */
-export function directSocket(options: object): Socket {
-  if (!IS_NODE_JS) return new Socket(options);
+/** Gives `open` the option that makes its socket such a one. The types of Node.js lack it in most places. */
+export function readingDirectly(open: (option: object) => Socket): Socket {
+  if (!IS_NODE_JS) return open({});
   const callback = (length: number): boolean => {
     const chunk = viewOf(MEMORY, 0, length);
     if (socket.readableFlowing && socket.readableLength === 0) socket.emit('data', chunk);
     else socket.push(Buffer.from(chunk));
     return socket.readableFlowing === true;
   };
-  const socket = new Socket({ ...options, onread: { buffer: BUFFER, callback } } as SocketConstructorOpts);
+  const socket = open({ onread: { buffer: BUFFER, callback } });
   return socket;
 }
+
+/** A new socket without TLS. */
+export const directSocket = (options: object): Socket =>
+  readingDirectly((option) => new Socket({ ...options, ...option }));
 
 /**
  * Moves a connection that was just accepted into such a socket, because a server has no option for it. Returns the

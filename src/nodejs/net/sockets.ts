@@ -18,7 +18,7 @@ import {
 } from '../../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
 import type { Renewable, TlsClientOptions, TlsServerOptions } from '../../seams/tls.ts';
-import { directSocket, withDirectReads } from './direct-reads.ts';
+import { directSocket, readingDirectly, withDirectReads } from './direct-reads.ts';
 import { listenOptions } from './listen-options.ts';
 
 /**
@@ -88,7 +88,7 @@ export function nodeSockets(options: NodeSocketsOptions = {}, { reusesChunks = f
       ...sockets,
       lookup: (host, done) => this.lookup(host, done),
       ...(acceptsPlaintext && listening(new Handshakes({ certificates, secrets: keys, acceptsPlaintext }))),
-      ...(tls === null && { connect: holdingWrites(connecting(resolve, new SecretClient(keys[0]))) }),
+      ...(tls === null && { connect: holdingWrites(connecting(resolve, new SecretClient(keys[0]), reusesChunks)) }),
       fingerprints: keys.map(({ fingerprint }) => fingerprint),
     };
   }
@@ -150,7 +150,8 @@ function dial(
     // The peer may listen on only one family of its name, so both are tried, whatever the default of the process is.
     const family = localAddress === undefined ? { autoSelectFamily: true } : { family: isIP(localAddress) };
     const target = { ...SOCKET_OPTIONS, ...route, ...family, lookup: listing(lookup) };
-    if (tls !== null) return tls.connect(target, name);
+    const openTls = (option = {}): Socket => tls!.connect({ ...target, ...option }, name);
+    if (tls !== null) return reusesChunks ? readingDirectly(openTls) : openTls();
     return (reusesChunks ? directSocket(SOCKET_OPTIONS) : new Socket(SOCKET_OPTIONS)).connect(target);
   } catch (error) {
     // Node.js throws synchronously for an invalid port.

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -20,12 +20,12 @@ const sockets = (secrets: readonly string[], options: NodeSocketsOptions = {}, s
   withSecrets(nodeSockets(options), { scope, secrets });
 
 /** A port that sends a reply to every connection that it accepts. */
-async function listen(near: Sockets) {
+async function listen(near: Sockets, reply = Buffer.from(REPLY)) {
   const seen = { accepted: [] as object[], received: '', refusals: [] as string[] };
   const accept = (socket: ByteSocket) => {
     const [isSecure, hasCertificate] = [socket.isSecure, socket.peerCertificate !== undefined];
     seen.accepted.push({ isSecure, hasCertificate, index: secretIndexOf(socket) });
-    socket.write(Buffer.from(REPLY));
+    socket.write(reply);
     const data = (chunk: Uint8Array): void => void (seen.received += Buffer.from(chunk));
     return { opened() {}, data, ended: () => socket.end(), closed() {} };
   };
@@ -142,6 +142,29 @@ describe('sockets with a secret', () => {
     const plain = await listen(nodeSockets());
     expect(await dial(sockets(['a']), plain.port)).toEqual(refusedWith('TLS_PLAIN_PORT'));
     expect(plain.seen.received).not.toContain(REQUEST);
+  });
+
+  it('deliver a long stream to a reader that pauses and shares its buffer, also at the second address', async () => {
+    const sent = randomBytes(3_000_000);
+    const { port } = await listen(sockets(['secret']), sent);
+    const addresses = ['127.0.0.2', HOST].map((address) => ({ address, family: 4 }));
+    const plain = nodeSockets({ lookup: (_host, _options, done) => done(null, addresses) }, { reusesChunks: true });
+    const [chunks, memories] = [[], new Set()];
+    await new Promise((closed) => {
+      const socket = withSecrets(plain, { scope: SCOPE, secrets: ['secret'] }).connect('far.test', port, {
+        opened: () => socket.end(),
+        data(chunk) {
+          memories.add(chunk.buffer);
+          if (chunks.push(Buffer.from(chunk)) % 20 > 0) return;
+          socket.pause();
+          setImmediate(() => socket.resume());
+        },
+        ended() {},
+        closed,
+      });
+    });
+    expect(Buffer.concat(chunks).equals(sent)).toBe(true);
+    expect(memories.size).toBeLessThan(chunks.length / 2);
   });
 
   it('accept a ClientHello that arrives byte by byte', async () => {
