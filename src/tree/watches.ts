@@ -10,6 +10,8 @@ import type { ZnodeTree } from './tree.ts';
 export const WatchKind = { children: 1, data: 2, any: 3, persistent: 4, persistentRecursive: 5 } as const;
 export type WatchKindCode = (typeof WatchKind)[keyof typeof WatchKind];
 
+const NONE: readonly never[] = [];
+
 const DATA = 1;
 const CHILD = 2;
 const PERSISTENT = 4;
@@ -90,6 +92,8 @@ export class WatchTable<W extends object> {
   readonly #recursive = new Map<number, number>();
   /** Those lengths, the longest first. */
   #lengths: number[] = [];
+  /** The last ancestor that had recursive watchers. The parts of a multi tend to share it, and a lookup must hash it. */
+  #last: { readonly path: string; readonly watchers: readonly W[] } | undefined;
   #count = 0;
 
   /** Whether there is any watch: the quick check before {@link trigger}. */
@@ -141,6 +145,7 @@ export class WatchTable<W extends object> {
 
   #countRecursive({ length }: string, change: number): void {
     const count = (this.#recursive.get(length) ?? 0) + change;
+    this.#last = undefined;
     if (count === 0) this.#recursive.delete(length);
     else this.#recursive.set(length, count);
     if (this.#lengths.length !== this.#recursive.size)
@@ -179,13 +184,17 @@ export class WatchTable<W extends object> {
    * delivery.
    */
   trigger(type: EventTypeCode, path: string, deliver: Deliver<W>): void {
-    if (this.#byPath.size === 0) return;
+    for (const watcher of this.fire(type, path)) deliver(watcher, type, path);
+  }
+
+  /** Like {@link trigger}, but returns the watchers, to which the caller must deliver the event. */
+  fire(type: EventTypeCode, path: string): readonly W[] {
+    if (this.#byPath.size === 0) return NONE;
     let hit: readonly W[] | null = null;
     const watchers = this.#byPath.get(path);
     if (watchers !== undefined) hit = this.#collect(type, path, watchers);
     if (type !== EventType.nodeChildrenChanged) hit = this.#collectRecursive(path, hit);
-    if (hit === null) return;
-    for (const watcher of hit) deliver(watcher, type, path);
+    return hit ?? NONE;
   }
 
   #collect(type: EventTypeCode, path: string, watchers: PathWatchers<W>): readonly W[] {
@@ -202,12 +211,20 @@ export class WatchTable<W extends object> {
     let hit = others;
     for (const length of this.#lengths) {
       const isAncestor = length < path.length && (length === 1 || path[length] === '/');
-      const watchers = isAncestor || length === path.length ? this.#byPath.get(path.slice(0, length)) : undefined;
-      if (watchers === undefined) continue;
-      const more = watchers.having(RECURSIVE);
-      if (more.length > 0) hit = hit === null || hit.length === 0 ? more : [...new Set(hit.concat(more))];
+      const more = isAncestor || length === path.length ? this.#recursiveAt(path, length) : undefined;
+      if (more !== undefined) hit = hit === null || hit.length === 0 ? more : [...new Set(hit.concat(more))];
     }
     return hit;
+  }
+
+  /** The recursive watchers of the first `length` characters of `path`, if there are any. */
+  #recursiveAt(path: string, length: number): readonly W[] | undefined {
+    if (this.#last?.path.length === length && path.startsWith(this.#last.path)) return this.#last.watchers;
+    const ancestor = path.slice(0, length);
+    const watchers = this.#byPath.get(ancestor)?.having(RECURSIVE);
+    if (!watchers?.length) return undefined;
+    this.#last = { path: ancestor, watchers };
+    return watchers;
   }
 
   /** Delivers an event to the recursive watches alone. */

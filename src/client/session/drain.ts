@@ -21,10 +21,12 @@ class Running {
 
   enter(): () => void {
     this.#count++;
-    return () => {
-      if (--this.#count === 0) for (const resolve of this.#waiters.splice(0)) resolve();
-    };
+    return this.#leave;
   }
+
+  readonly #leave = (): void => {
+    if (--this.#count === 0) for (const resolve of this.#waiters.splice(0)) resolve();
+  };
 
   /** Runs `first`, and resolves when there is no work. */
   none(first?: () => void): Promise<void> {

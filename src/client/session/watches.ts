@@ -253,11 +253,10 @@ export class Watches implements TreeWatcher, WatchRegistry {
 
   readonly onEvent: WriteListener = (type, path, zxid, _acl, write) => {
     let event: WatchEvent | undefined;
-    this.#table.trigger(type, path, (watching) => {
-      if (watching.feed !== undefined && watching.gate.isOpen) return watching.feed(path, zxid, write);
-      event ??= { type: typeName(type), path, zxid };
-      this.#fire(watching, event);
-    });
+    for (const watching of this.#table.fire(type, path)) {
+      if (watching.feed !== undefined && watching.gate.isOpen) watching.feed(path, zxid, write);
+      else this.#fire(watching, (event ??= { type: typeName(type), path, zxid }));
+    }
   };
 
   #fire(watching: WatchEntry, event: WatchEvent): void {
