@@ -1,60 +1,57 @@
 import { CreateFlag, Err, Op, Perms } from '../base/model/codes.ts';
+import { keyOf, turnOf } from '../base/model/map-keys.ts';
 import { NUMBER_FORMATS, type NumberFormat } from '../base/model/number-formats.ts';
 import { deadlineIn, EXPIRY_PREFIX, TURNS } from '../base/model/recipe-names.ts';
 import type { Acl, CreateRequest, MultiOp } from '../base/model/records.ts';
-import type { Octets } from '../base/util/bytes.ts';
-import { orUndefined } from '../base/util/exceptions.ts';
+import { type Octets, octetsFromText } from '../base/util/bytes.ts';
 import type { Outstanding, PendingZnode } from './outstanding.ts';
-import { parentOf } from './paths.ts';
+import { inner, parentOf } from './paths.ts';
+import type { PendingTree } from './pending-tree.ts';
 import { MTIME, MZXID, numberAt } from './store/row.ts';
 
 /*
- * An increment is a section whose writes the leader computes (docs/internals/protocol/transactions.md#increments). The
- * leader computes only the ordinary case. Whatever it refuses, the sender repeats as a compare-and-set, which finds the
- * cause and the call at fault.
+ * The leader computes the writes of an increment (docs/internals/protocol/transactions.md#increments), but only in the
+ * ordinary case. Whatever it refuses, the sender repeats as a compare-and-set, which finds the cause and the call at
+ * fault.
  */
 
-export interface Increment {
+export interface IncrementTerms {
   readonly format: NumberFormat;
-  /** They are added in this order, and the format must hold each sum. */
-  readonly amounts: readonly number[];
   /** The data of the expiry znode of a map's key. Without it, the key does not expire. */
   readonly expiry: string | undefined;
   /** Whether a key that exists keeps its deadline instead. */
   readonly keepsExpiry: boolean;
-  /** What the name of the znode's own wait queue adds to the common one. Without it, both queues are ignored. */
-  readonly turn: string | undefined;
+  /** Whether it is applied even while other sessions are queueing to update its znode. */
+  readonly insists: boolean;
 }
 
-/** The error of an increment whose znode other sessions are queueing to update. It would starve them. */
+/** The error of an increment that would starve the sessions in a wait queue. */
 export const GIVE_WAY: number = Err.throttledOp;
 
-/** Stands for a field that is undefined. */
-const NONE = '.';
 /** An upper bound on what an operation or an ACL entry takes besides its texts, in bytes. */
 const OVERHEAD = 48;
+/** Listing this many children of a `.map` znode takes as long as an increment's lookups among them. */
+const CHILDREN_PER_LOOKUP = 4;
 
-export const instructionOf = ({ format, amounts, expiry = NONE, keepsExpiry, turn = NONE }: Increment): string =>
-  `${format.name} ${amounts.join()} ${expiry} ${keepsExpiry ? 'keep' : NONE} ${turn}`;
+export const textOfTerms = ({ format, expiry, keepsExpiry, insists }: IncrementTerms): string =>
+  `${format.name} ${expiry ?? ''} ${keepsExpiry ? 'keep' : ''} ${insists ? 'insist' : ''}`;
 
-function incrementIn(instruction: string): Increment | undefined {
-  const [name, amounts, expiry, keep, turn] = instruction.split(' ', 5);
+function termsIn(text: string): IncrementTerms | undefined {
+  const [name, expiry, keep, insist] = text.split(' ', 4);
   const format = NUMBER_FORMATS.get(name);
-  if (format === undefined || turn === undefined) return undefined;
-  return {
-    format,
-    amounts: amounts.split(',').map(Number),
-    expiry: expiry === NONE ? undefined : expiry,
-    keepsExpiry: keep !== NONE,
-    turn: turn === NONE ? undefined : turn,
-  };
+  return (
+    format && { format, expiry: expiry ? octetsFromText(expiry) : undefined, keepsExpiry: !!keep, insists: !!insist }
+  );
 }
 
 /** The request that has the increments, as the leader sees it. */
 export interface IncrementContext {
   readonly out: Outstanding;
-  /** The creation of the marker, which has the sender's default ACL. */
+  readonly pending: PendingTree;
+  readonly marker: string;
+  /** The creation of the marker's parent, which has the sender's default ACL. */
   readonly sentinel: CreateRequest;
+  readonly count: number;
   /** The leader's wall clock, in ms. */
   readonly time: number;
   /** How many more bytes the transaction can have than its request. */
@@ -68,65 +65,78 @@ export interface Computed {
   readonly before: number;
 }
 
-/** Computes the increments of one request. The parent of its marker is a counter, or the `.map` of a map. */
+/** Computes the increments of one request. The parent of its marker is a counter, or the `.map` znode of a map. */
 export class Increments {
   readonly #context: IncrementContext;
   readonly #home: string;
-  readonly #turns: string;
+  readonly #entries: string;
   readonly #isCommonQueueOccupied: boolean;
-  readonly #markerAcl: readonly Acl[];
+  readonly #mayHaveQueues: boolean;
+  readonly #mayHaveExpiries: boolean;
   readonly #aclBytes: number;
+  #terms: IncrementTerms | undefined;
 
   constructor(context: IncrementContext) {
-    const { out, sentinel } = context;
+    const { out, pending, sentinel, count } = context;
+    const home = inner(sentinel.path);
+    const names =
+      out.find(home)!.children > CHILDREN_PER_LOOKUP * count ? undefined : pending.getChildren(sentinel.path);
+    const mayHave = (prefix: string): boolean => names?.some((name) => name.startsWith(prefix)) ?? true;
     this.#context = context;
-    this.#home = parentOf(sentinel.path);
-    this.#turns = `${this.#home}/${TURNS}`;
-    this.#isCommonQueueOccupied = this.#isOccupied(this.#turns);
-    this.#markerAcl = out.acl(out.find(sentinel.path)!);
+    this.#home = home;
+    this.#entries = `${parentOf(sentinel.path)}/`;
+    this.#mayHaveQueues = mayHave(TURNS);
+    this.#mayHaveExpiries = mayHave(EXPIRY_PREFIX);
+    this.#isCommonQueueOccupied = this.#mayHaveQueues && this.#isOccupied('');
     this.#aclBytes = (sentinel.acl ?? []).reduce((sum, { scheme, id }) => sum + sizeOf(scheme + id), 0);
   }
 
-  /** Returns the error number if the increment is refused. */
-  compute(op: MultiOp): Computed | number {
+  /**
+   * `name` is that of an entry, or empty for a counter. An empty `text` repeats the previous terms. Returns the error
+   * number if the increment is refused.
+   */
+  compute(name: string, amounts: string, text: string): Computed | number {
     const { out, time } = this.#context;
-    const increment = op.op === Op.setData ? incrementIn(op.data ?? '') : undefined;
-    if (increment === undefined) return Err.badArguments;
-    const { format, amounts, turn } = increment;
-    if (turn !== undefined && (this.#isCommonQueueOccupied || this.#isOccupied(this.#turns + turn))) return GIVE_WAY;
-    const { path } = op;
-    const entry = out.find(path);
+    const terms = text === '' ? this.#terms : (this.#terms = termsIn(text));
+    if (terms === undefined) return Err.badArguments;
+    if (!terms.insists && this.#mustGiveWay(name)) return GIVE_WAY;
+    const path = name === '' ? this.#context.sentinel.path : this.#entries + name;
+    if (path === this.#context.marker) return Err.badArguments;
+    const entry = out.find(inner(path));
     if (entry !== null && !this.#mayReveal(entry)) return Err.noAuth;
-    const expiryPath = `${this.#home}/${EXPIRY_PREFIX}${path.slice(path.lastIndexOf('/') + 1)}`;
-    const expiry = path === this.#home ? null : out.find(expiryPath);
+    const expiryPath = `${this.#home}/${EXPIRY_PREFIX}${name}`;
+    const expiry = name !== '' && this.#mayHaveExpiries ? out.find(expiryPath) : null;
     const deadline = deadlineOf(entry, expiry);
     const isLive = entry !== null && time < deadline;
-    const before = isLive ? orUndefined(() => format.read(entry.data ?? ('' as Octets))) : 0;
+    const before = isLive ? numberIn(entry, terms.format) : 0;
     if (before === undefined) return Err.marshallingError;
-    let value = before;
-    for (const amount of amounts) if (!format.holds((value += amount))) return Err.badArguments;
+    const sum = sumOf(before, amounts, terms.format);
+    if (sum === undefined) return Err.badArguments;
 
-    const ops = [this.#put(path, entry, format.write(value))];
+    const ops = [this.#put(path, entry, terms.format.write(sum))];
     // An expiry applies only if the same transaction wrote the entry, so a deadline that is kept is stored again.
     const kept = deadline === Number.POSITIVE_INFINITY ? undefined : `${deadline}`;
-    const lifetime = isLive && increment.keepsExpiry ? kept : increment.expiry;
+    const lifetime = isLive && terms.keepsExpiry ? kept : terms.expiry;
     if (lifetime !== undefined) ops.push(this.#put(expiryPath, expiry, lifetime as Octets));
     else if (expiry !== null) ops.push({ op: Op.delete, path: expiryPath, version: -1 });
-    return this.#fits(ops) ? { ops, before } : Err.badArguments;
+    return this.#fits(ops, lifetime) ? { ops, before } : Err.badArguments;
   }
 
-  #isOccupied(queue: string): boolean {
-    return (this.#context.out.find(queue)?.children ?? 0) > 0;
+  #mustGiveWay(name: string): boolean {
+    return this.#isCommonQueueOccupied || (this.#mayHaveQueues && this.#isOccupied(turnOf(keyOf(name) ?? '')));
+  }
+
+  #isOccupied(turn: string): boolean {
+    return (this.#context.out.find(`${this.#home}/${TURNS}${turn}`)?.children ?? 0) > 0;
   }
 
   /** The value is returned in the marker, so whoever can read the marker must be able to read the znode too. */
   #mayReveal(znode: PendingZnode): boolean {
-    const { out } = this.#context;
+    const { out, marker } = this.#context;
     if ((out.worldPerms(znode) & Perms.READ) !== 0) return true;
-    const acl = out.acl(znode);
-    const isShared = (own: Acl): boolean =>
-      acl.some(({ perms, scheme, id }) => perms & Perms.READ && scheme === own.scheme && id === own.id);
-    return this.#context.mayRead(znode) && this.#markerAcl.every((own) => !(own.perms & Perms.READ) || isShared(own));
+    const [readers, ofMarker] = [znode, out.find(marker)!].map((one) => out.acl(one).filter(grantsRead));
+    const isShared = (own: Acl): boolean => readers.some(({ scheme, id }) => scheme === own.scheme && id === own.id);
+    return this.#context.mayRead(znode) && ofMarker.every(isShared);
   }
 
   #put(path: string, znode: PendingZnode | null, data: Octets): MultiOp {
@@ -134,10 +144,9 @@ export class Increments {
     return { op: Op.create, path, data, acl: this.#context.sentinel.acl, flags: CreateFlag.persistent, ttl: 0 };
   }
 
-  /** The first operation has the path of the instruction, which the request has counted. */
-  #fits(ops: readonly MultiOp[]): boolean {
-    let bytes = OVERHEAD + (ops.length > 1 ? sizeOf(ops[1].path) : 0);
-    for (const { op } of ops) if (op === Op.create) bytes += this.#aclBytes;
+  #fits(ops: readonly MultiOp[], lifetime = ''): boolean {
+    let bytes = OVERHEAD + lifetime.length;
+    for (const { op, path } of ops) bytes += sizeOf(path) + (op === Op.create ? this.#aclBytes : 0);
     const { room } = this.#context;
     if (bytes > room.bytes) return false;
     room.bytes -= bytes;
@@ -147,11 +156,30 @@ export class Increments {
 
 const sizeOf = (text: string): number => OVERHEAD + 3 * text.length;
 
+const grantsRead = ({ perms }: Acl): boolean => (perms & Perms.READ) !== 0;
+
+function numberIn({ data }: PendingZnode, format: NumberFormat): number | undefined {
+  try {
+    return format.read(data ?? ('' as Octets));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Adds the amounts in their order. Undefined unless the format holds each sum on the way. */
+function sumOf(before: number, amounts: string, format: NumberFormat): number | undefined {
+  let sum = before;
+  for (const amount of amounts.includes(',') ? amounts.split(',') : [amounts])
+    if (!format.holds((sum += Number(amount)))) return undefined;
+  return sum;
+}
+
 /** Infinity unless the expiry znode applies. */
 function deadlineOf(entry: PendingZnode | null, expiry: PendingZnode | null): number {
-  if (entry === null || expiry === null) return Number.POSITIVE_INFINITY;
-  const isSame = (at: number): boolean =>
-    entry.words[at] === expiry.words[at] && entry.words[at + 1] === expiry.words[at + 1];
-  if (!isSame(MZXID) || !isSame(MTIME)) return Number.POSITIVE_INFINITY;
+  if (entry === null || expiry === null || !isSame(entry, expiry, MZXID) || !isSame(entry, expiry, MTIME))
+    return Number.POSITIVE_INFINITY;
   return deadlineIn(expiry.data, numberAt(expiry.words, MTIME));
 }
+
+const isSame = ({ words: a }: PendingZnode, { words: b }: PendingZnode, at: number): boolean =>
+  a[at] === b[at] && a[at + 1] === b[at + 1];

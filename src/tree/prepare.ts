@@ -39,14 +39,13 @@ import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts'
 import type { ProcedureRunner, Write } from './procedure-runner.ts';
 import { ProposedUsage, QUOTA_SLACK } from './proposed-usage.ts';
 import {
-  INCREMENT,
-  lengthOf,
-  type SectionKind,
+  FIELDS,
   type SectionRefusal,
+  type Sections,
   SKIPPED,
   sectionsOf,
   textOfVerdict,
-  VERDICT_BYTES,
+  type Verdict,
 } from './sections.ts';
 import {
   AVERSION,
@@ -524,7 +523,7 @@ export class Preparer {
     if (
       sections !== null &&
       this.#out.find(ops[0].path)?.isOwnedBy(this.#session) &&
-      this.#limit?.holdBack(sections.length * VERDICT_BYTES) !== false
+      this.#limit?.holdBack(sections.verdictBytes) !== false
     )
       return { type: Op.multi, txns: this.#sections(ops, sections) };
     const call = this.#procedures === null || ops.length === 0 ? null : parseCall(record);
@@ -540,37 +539,47 @@ export class Preparer {
   }
 
   /** Prepares the head and then each section as if it were a multi of its own (sections.ts). */
-  #sections(ops: readonly MultiOp[], sections: readonly SectionKind[]): TxnBody[] {
-    let at = sections.reduce<number>((rest, kind) => rest - lengthOf(kind), ops.length);
-    const sentinel = sections.includes(INCREMENT) ? (ops[at - 1] as CreateRequest) : undefined;
-    const txns = this.#parts(ops.slice(0, sentinel ? at - 1 : at));
+  #sections(ops: readonly MultiOp[], { lengths, headLength, sentinel, fields }: Sections): TxnBody[] {
+    const txns = this.#parts(ops.slice(0, sentinel ? headLength - 1 : headLength));
     if (this.#hasPartFailed) return ops.map((_, i) => txns[i] ?? { type: Op.error, err: Err.runtimeInconsistency });
-    const increments = sentinel && this.#increments(sentinel);
+    if (sentinel) txns.push(SKIPPED);
     const refusals: SectionRefusal[] = [];
-    const counts: number[] = [];
-    for (let section = 0; section < sections.length; section++) {
-      const kind = sections[section];
-      const requested = ops.slice(at, (at += lengthOf(kind)));
-      const computed = kind === INCREMENT ? increments!.compute(requested[0]) : undefined;
-      if (typeof computed === 'number') {
-        refusals.push({ section, operation: 0, err: computed });
-        continue;
-      }
-      const own = this.#parts(computed?.ops ?? requested);
+    for (let section = 0; section < lengths.length; section++) {
+      const own = this.#parts(ops.slice(txns.length, txns.length + lengths[section]));
       if (this.#hasPartFailed) {
         const operation = own.findIndex(({ type }) => type === Op.error);
         refusals.push({ section, operation, err: (own[operation] as ErrorTxn).err });
-      } else if (computed !== undefined) counts[section] = computed.before;
+      }
       for (const txn of own) txns.push(this.#hasPartFailed ? SKIPPED : txn);
     }
+    const counts = sentinel ? this.#increments(ops[0].path, sentinel, fields, txns) : [];
     const verdict = textOfVerdict({ refusals, counts });
     if (verdict !== '') txns[0] = this.#appended(txns[0] as SetDataTxn, verdict);
     return txns;
   }
 
-  #increments(sentinel: CreateRequest): Increments {
+  /** Prepares each increment like a section, and adds its writes to `txns`. */
+  #increments(marker: string, sentinel: CreateRequest, fields: readonly string[], txns: TxnBody[]): Verdict['counts'] {
+    const [out, pending, time, room] = [this.#out, this.#pending, this.#time, this.#room];
     const mayRead = (znode: PendingZnode): boolean => this.#allowed(znode, Perms.READ);
-    return new Increments({ out: this.#out, sentinel, time: this.#time, room: this.#room, mayRead });
+    const count = fields.length / FIELDS;
+    const increments = new Increments({ out, pending, marker, sentinel, count, time, room, mayRead });
+    const counts: Verdict['counts'][number][] = [];
+    for (let at = 0; at < fields.length; at += FIELDS) {
+      const computed = increments.compute(fields[at], fields[at + 1], fields[at + 2]);
+      const err = typeof computed === 'number' ? computed : this.#addAll(computed.ops, txns);
+      counts.push(typeof computed === 'number' || err !== Err.ok ? { err } : computed.before);
+    }
+    return counts;
+  }
+
+  /** Prepares all of the operations or none, and returns the error number. */
+  #addAll(ops: readonly MultiOp[], txns: TxnBody[]): number {
+    // One operation changes nothing before it fails, so it needs no rollback.
+    const own = ops.length > 1 ? this.#parts(ops) : [this.#prepareOp(ops[0]) ?? { type: Op.error, err: this.#err }];
+    for (const txn of own) if (txn.type === Op.error) return txn.err;
+    for (const txn of own) txns.push(txn);
+    return Err.ok;
   }
 
   /** Adds a verdict to the write of a marker. No limit can refuse it, because the other sections are already applied. */

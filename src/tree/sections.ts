@@ -1,6 +1,8 @@
 import { Op } from '../base/model/codes.ts';
 import { MARKER_PREFIX } from '../base/model/recipe-names.ts';
-import type { CheckTxn, MultiOp } from '../base/model/records.ts';
+import type { CheckTxn, CreateRequest, MultiOp } from '../base/model/records.ts';
+import { octetsToText } from '../base/util/bytes.ts';
+import { inner, parentOf } from './paths.ts';
 
 /*
  * The encoding of a multi whose *sections* can fail alone (docs/internals/protocol/transactions.md#sections). Its first
@@ -8,22 +10,31 @@ import type { CheckTxn, MultiOp } from '../base/model/records.ts';
  * *verdict* to that data, so the sender can learn it even after a lost reply.
  *
  * To any other leader the manifest is mere data. It applies all sections or none, which the sender must expect anyway.
- * It must apply none if there is an increment, so the head then ends with a *sentinel*: a create of the marker, which
- * only this leader skips.
+ *
+ * The multi can also have *increments* (increments.ts), each of which can fail alone too. They are the data of a
+ * *sentinel*: a create of the marker's parent, which this leader skips and any other refuses.
  */
 
 const MANIFEST = 'zab-ensemble sections ';
+const INCREMENTS = 'zab-ensemble increments';
 const COUNTS = ' counted ';
 const REFUSALS = ' refused ';
+/** Increments count as sections. */
 const MAX_SECTIONS = 4096;
 /** The most bytes that one section adds to a verdict. */
-export const VERDICT_BYTES = 40;
+const VERDICT_BYTES = 24;
+/** The fields of an increment: the name of its entry, its amounts and its terms. None has a slash. */
+export const FIELDS = 3;
 
-/** A manifest has this in place of the length of an increment, which is one operation (increments.ts). */
-export const INCREMENT = '+';
-export type SectionKind = number | typeof INCREMENT;
-
-export const lengthOf = (kind: SectionKind): number => (kind === INCREMENT ? 1 : kind);
+export interface Sections {
+  readonly lengths: readonly number[];
+  /** The number of operations before the sections, including the sentinel. */
+  readonly headLength: number;
+  readonly sentinel: CreateRequest | undefined;
+  /** The fields of all increments. */
+  readonly fields: readonly string[];
+  readonly verdictBytes: number;
+}
 
 export interface SectionRefusal {
   readonly section: number;
@@ -34,38 +45,47 @@ export interface SectionRefusal {
 
 export interface Verdict {
   readonly refusals: readonly SectionRefusal[];
-  /** By section: the value to which an increment has added. */
-  readonly counts: readonly (number | undefined)[];
+  /** For each increment, the value to which it has added, or the error with which it was refused. */
+  readonly counts: readonly (number | { readonly err: number })[];
 }
 
 /** Each operation of a refused section is logged as this, which every server applies as nothing. */
 export const SKIPPED: CheckTxn = Object.freeze({ type: Op.check, path: '/', version: 0 });
 
 /** The sections are the last operations of the multi. Those before them are its *head*, on which all depend. */
-export const manifestOf = (sections: readonly SectionKind[]): string => MANIFEST + sections.join();
+export const manifestOf = (lengths: readonly number[]): string => MANIFEST + lengths.join();
 
-/** The sections of a multi. Null for an ordinary multi, and if the verdict might exceed `room` bytes. */
-export function sectionsOf(ops: readonly MultiOp[], room: number): SectionKind[] | null {
+/** The data of a sentinel. */
+export const textOfIncrements = (fields: readonly string[]): string => `${INCREMENTS}/${fields.join('/')}`;
+
+/** Null for an ordinary multi, and if the verdict might exceed `room` bytes. */
+export function sectionsOf(ops: readonly MultiOp[], room: number): Sections | null {
   const [first] = ops;
   if (first?.op !== Op.setData || first.version === -1 || !first.data?.startsWith(MANIFEST)) return null;
   const { path, data } = first;
   if (!path.startsWith(MARKER_PREFIX, path.lastIndexOf('/') + 1)) return null;
-  const sections = data
+  const lengths = data
     .slice(MANIFEST.length)
     .split(',', MAX_SECTIONS + 1)
-    .map((kind) => (kind === INCREMENT ? kind : Number(kind)));
-  if (sections.length > Math.min(MAX_SECTIONS, room / VERDICT_BYTES)) return null;
-  let head = ops.length;
-  for (const length of sections.map(lengthOf)) head -= Number.isInteger(length) && length >= 0 ? length : ops.length;
-  const sentinel = sections.includes(INCREMENT) ? head - 1 : undefined;
-  if (sentinel !== undefined && (ops[sentinel]?.op !== Op.create || ops[sentinel].path !== path)) return null;
+    .map(Number);
+  let headLength = ops.length;
+  for (const length of lengths) headLength -= Number.isInteger(length) && length >= 0 ? length : ops.length;
   // The leader adds the verdict last, so no other operation may have changed the marker.
-  return head > 0 && ops.findLastIndex((op, at) => op.path === path && at !== sentinel) === 0 ? sections : null;
+  if (headLength <= 0 || ops.findLastIndex((op) => op.path === path) !== 0) return null;
+  const last = ops[headLength - 1];
+  const isSentinel = last.op === Op.create && last.data?.startsWith(INCREMENTS) && inner(last.path) === parentOf(path);
+  const [, ...fields] = isSentinel ? octetsToText(last.data!).split('/', FIELDS * (MAX_SECTIONS + 2)) : [];
+  const count = fields.length / FIELDS;
+  // A number can take more room than a refusal.
+  const verdictBytes = VERDICT_BYTES * (lengths.length + 2 * count);
+  if (!Number.isInteger(count) || lengths.length + count > MAX_SECTIONS || verdictBytes > room) return null;
+  return { lengths, headLength, sentinel: isSentinel ? last : undefined, fields, verdictBytes };
 }
 
 /** Empty if there is nothing to report. */
 export const textOfVerdict = ({ refusals, counts }: Verdict): string =>
-  (counts.length === 0 ? '' : COUNTS + counts.join()) +
+  (counts.length === 0 ? '' : COUNTS) +
+  counts.map((count) => (typeof count === 'number' ? count : `!${count.err}`)).join() +
   (refusals.length === 0 ? '' : REFUSALS) +
   refusals.map(({ section, operation, err }) => `${section}:${operation}:${err}`).join();
 
@@ -77,5 +97,8 @@ export function verdictIn(data: string): Verdict {
     const [section, operation, err] = refusal.split(':').map(Number);
     return { section, operation, err };
   });
-  return { refusals, counts: (counted?.split(',') ?? []).map((count) => (count === '' ? undefined : Number(count))) };
+  const counts = counted
+    ?.split(',')
+    .map((count) => (count[0] === '!' ? { err: Number(count.slice(1)) } : Number(count)));
+  return { refusals, counts: counts ?? [] };
 }

@@ -1,10 +1,10 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { incrementSection } from '../runtime/writer/increments.ts';
+import { nameOf } from '../../base/model/map-keys.ts';
+import { IncrementOf } from '../runtime/writer/increments.ts';
 import { OPERATION_BYTES, type Section, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import type { CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import type { MapParts } from './draft.ts';
 import { addPut, type Put } from './entry-writes.ts';
-import { turnOf } from './layout.ts';
 
 /** A `set` has a `put`, and an `increment` has an addition. */
 type BlindCall = WriteCall<CallTerms & { readonly put?: Put }>;
@@ -12,14 +12,16 @@ type BlindCall = WriteCall<CallTerms & { readonly put?: Put }>;
 const isSet = ({ write }: BlindCall): boolean => write.addition === undefined;
 
 /**
- * One section for each key, with its first calls of one kind: it stores the last value, or adds all amounts. The calls
- * of a key must be adjacent.
+ * Takes the first calls of each key that are of one kind. A section stores their last value, or an increment adds their
+ * amounts. The calls of a key must be adjacent.
  */
-export function blindSections<Call extends BlindCall>(
+export function divideBlind<Call extends BlindCall>(
   parts: MapParts<unknown, never>,
   all: readonly Call[],
-): Section<Call>[] {
+): { calls: Call[]; sections: Section<Call>[]; increments: IncrementOf<Call>[] } {
+  const taken: Call[] = [];
   const sections: Section<Call>[] = [];
+  const increments: IncrementOf<Call>[] = [];
   parts.contents.apply();
   for (let from = 0, end = 0, bytes = 0; from < all.length && bytes <= 2 * SHARED_BYTES; from = end) {
     const key = all[from].key as string;
@@ -37,8 +39,9 @@ export function blindSections<Call extends BlindCall>(
       const operations: MultiOperation[] = [];
       addPut(operations, parts, key, last.write.put!);
       sections.push({ calls, operations });
-    } else sections.push(incrementSection(calls, parts.layout.entryOf(key), turnOf(key)));
+    } else increments.push(new IncrementOf(calls, nameOf(key)));
+    for (const call of calls) taken.push(call);
     bytes += last.bytes + OPERATION_BYTES + 2 * key.length;
   }
-  return sections;
+  return { calls: taken, sections, increments };
 }

@@ -44,6 +44,9 @@ export function expiryOf(options: Lifetime | undefined, path: string): string | 
   return `+${Math.ceil(ttl)}`;
 }
 
+/** Whether an `update` or an `increment` with these options keeps the deadline of a key that exists. */
+export const keepsExpiry = (options: Lifetime | undefined): boolean => options?.keepTtl ?? options?.ttl === undefined;
+
 /** Encodes a value. Throws BAD_ARGUMENTS. */
 export function putOf<Input>(
   { layout, codec }: MapParts<unknown, Input>,

@@ -1,50 +1,14 @@
+import { keyOf, MAX_KEY_LENGTH, nameOf, turnOf } from '../../base/model/map-keys.ts';
 import { DELETIONS_PREFIX, EXPIRY_PREFIX, MAP_INTERNALS, MARKER_PREFIX, TURNS } from '../../base/model/recipe-names.ts';
+import { hashOf } from '../../base/util/fnv-hash.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { hashOf } from '../runtime/hash.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 
 /* The znodes of a map (docs/internals/recipes.md#the-znodes-of-a-map). All clients must agree on everything here. */
 
-/** In UTF-16 code units. */
-export const MAX_KEY_LENGTH = 1024;
 /** The number of deletion counters. A deletion conflicts only with the readers of keys that share its counter. */
 const COUNTERS = 64;
-const EMPTY_KEY = '%';
-
-/** A leading dot, and all that ZooKeeper forbids in a path. The escape character and the separator are escaped too. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are forbidden in paths
-const ESCAPED = /^\.|[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\u{10ffff}]/gu;
-
-/** Keys that are their own name. Most are, and this is the quickest way to tell. */
-const PLAIN = /^[\w:@-][\w.:@-]*$/;
-
-function escapeCharacter(character: string): string {
-  const code = character.codePointAt(0)!;
-  if (code >= 0xd800 && code <= 0xdfff) return `%u${code.toString(16).toUpperCase()}`;
-  return character === '.' ? '%2E' : encodeURIComponent(character);
-}
-
-/** The name of a key's znode. */
-export function nameOf(key: string): string {
-  if (PLAIN.test(key)) return key;
-  // URLs have many of these two, and a replacement without a function is several times as fast.
-  return key.replaceAll('%', '%25').replaceAll('/', '%2F').replace(ESCAPED, escapeCharacter) || EMPTY_KEY;
-}
-
-/** The key whose znode has this name. Undefined unless the name is the canonical one, so no two names share a key. */
-export function keyOf(name: string): string | undefined {
-  if (name.length <= MAX_KEY_LENGTH && PLAIN.test(name)) return name;
-  if (name === EMPTY_KEY) return '';
-  try {
-    const key = decodeURIComponent(
-      name.replace(/%u(D[89A-F][\dA-F]{2})/g, (_, unit: string) => String.fromCharCode(Number.parseInt(unit, 16))),
-    );
-    return key.length <= MAX_KEY_LENGTH && nameOf(key) === name ? key : undefined;
-  } catch {
-    return undefined;
-  }
-}
 
 /** Throws BAD_ARGUMENTS unless `key` can be stored. */
 export function checkKey(key: string, path: string): void {
@@ -54,9 +18,6 @@ export function checkKey(key: string, path: string): void {
 }
 
 export const counterIndexOf = (key: string): number => hashOf(key) % COUNTERS;
-
-/** What the name of a key's wait queue adds to that of the whole map's. */
-export const turnOf = (key: string): string => `-${hashOf(key).toString(16)}`;
 
 export class MapLayout {
   readonly path: string;

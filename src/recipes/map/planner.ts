@@ -9,7 +9,7 @@ import type { Fence } from '../runtime/fence.ts';
 import { hasCode, retried, synced } from '../runtime/retry.ts';
 import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
-import { incrementsRefused, offerToLeader } from '../runtime/writer/increments.ts';
+import { withIncrements } from '../runtime/writer/increments.ts';
 import type { Key, Lane } from '../runtime/writer/lane.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import {
@@ -27,7 +27,7 @@ import type { Writer } from '../runtime/writer/writer.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import { unlessMissing } from '../runtime/znodes/reads.ts';
 import { Attempt } from './attempt.ts';
-import { blindSections } from './blind-plan.ts';
+import { divideBlind } from './blind-plan.ts';
 import type { CallGroup } from './division.ts';
 import type { MapParts } from './draft.ts';
 import type { Put } from './entry-writes.ts';
@@ -125,20 +125,15 @@ export class MapPlanner implements Planner<MapCall, void> {
   }
 
   #planBlind(round: Round<MapCall>): Next<MapCall> {
-    const { session, signal } = round;
-    const sections = blindSections(this.#parts, round.calls);
-    const hasIncrements = sections.some(({ increment }) => increment !== undefined);
-    if (hasIncrements && !offerToLeader(session, round.calls)) return undefined;
-    const calls: MapCall[] = [];
-    for (const section of sections) for (const call of section.calls) calls.push(call);
-    return {
+    const { calls, sections, increments } = divideBlind(this.#parts, round.calls);
+    const plan: Plan<MapCall> = {
       calls,
       sections,
       operations: operationsOf(sections),
-      applied: () => this.#parts.catchUp(session, signal),
-      refused: (error, failed) =>
-        hasIncrements ? incrementsRefused(session, calls, error) : requireConflict(round, error, failed),
+      applied: () => this.#parts.catchUp(round.session, round.signal),
+      refused: (error, failed) => requireConflict(round, error, failed),
     };
+    return increments.length === 0 ? plan : withIncrements(round, this.markers.parent, plan, increments);
   }
 
   async #planReading(round: Round<MapCall>): Promise<Next<MapCall>> {

@@ -28,11 +28,12 @@ import { timeOf } from '../runtime/time.ts';
 import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
-import { type Codec, checkedCodec, encoded, numberFormatOf, roundTrip } from '../values/codecs.ts';
+import { type Codec, checkedCodec, roundTrip } from '../values/codecs.ts';
 import { withUnknownFields } from '../values/unknown-fields.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
-import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
+import { expiryOf, keepsExpiry, type MapParts, putOf, versionOf } from './draft.ts';
+import { IncrementWrite } from './increment-write.ts';
 import { checkKey, MapLayout } from './layout.ts';
 import { checkRoomForResult, OpenMaps } from './memory-guards.ts';
 import type { MapCall, MapWrite } from './planner.ts';
@@ -50,7 +51,6 @@ import { MAP_USAGES } from './usages.ts';
 
 const NO_RETURN =
   'the function of update returned undefined: return the value, even if it is unchanged. To delete the key, use map.transaction((tx) => tx.delete(key))';
-const NO_NUMBERS = 'increment needs a map with the codec int, long or decimal. With another codec, use update';
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
 export interface SharedMapOptions<T, Input = T> extends WaitOptions {
@@ -356,7 +356,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     this.#checkFunction(change);
     const parts = this.#parts;
     checkOptions(MAP_USAGES.update, options, this.path);
-    const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.keepTtl ?? options?.ttl === undefined];
+    const [expiry, keeps] = [expiryOf(options, this.path), keepsExpiry(options)];
     const changed = repeatable(this.path, change);
     const body = (attempt: Attempt): T | undefined => {
       const draft = attempt.draftOf(parts);
@@ -366,7 +366,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       if (value === undefined) throw badArgument(NO_RETURN, parts.layout.entryOf(key));
       const stored = roundTrip(parts.codec, value, parts.layout.entryOf(key));
       const data = withUnknownFields(parts.codec, () => (seen === undefined ? null : draft.dataOf(key)), stored);
-      draft.set(key, { data, expiry }, keepsExpiry);
+      draft.set(key, { data, expiry }, keeps);
       return stored.value;
     };
     return this.#submit({ key, body }, options, key);
@@ -377,23 +377,15 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * computes the sum, so concurrent increments do not conflict. The codec must be `int`, `long` or `decimal`. Rejects
    * with BAD_ARGUMENTS if it cannot hold the sum, and with MARSHALLING_ERROR if the entry cannot be decoded.
    */
-  async increment(this: SharedMap<number>, key: string, by = 1, options?: MapWriteOptions): Promise<number> {
-    checkKey(key, this.path);
-    const parts = this.#parts;
-    const format = numberFormatOf(parts.codec);
-    if (format === undefined) throw badArgument(NO_NUMBERS, this.path);
-    if (!Number.isFinite(by) || !(Number.isInteger(by) || format.holds(by)))
-      throw badArgument(`the amount must be ${format.range}, not ${show(by)}`, this.path);
-    checkOptions(MAP_USAGES.increment, options, this.path);
-    const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.keepTtl ?? options?.ttl === undefined];
-    const body = (attempt: Attempt): number => {
-      const draft = attempt.draftOf(parts);
-      const value = (draft.get(key) ?? 0) + by;
-      draft.set(key, { data: encoded(parts.codec, value, parts.layout.entryOf(key)), expiry }, keepsExpiry);
-      return value;
-    };
-    const addition = { format, amount: by, expiry, keepsExpiry };
-    return this.#submit({ key, isBlind: true, addition, body }, options, key);
+  increment(this: SharedMap<number>, key: string, by = 1, options?: MapWriteOptions): Promise<number> {
+    // An async function would take a quarter of the call's time and memory.
+    try {
+      checkKey(key, this.path);
+      const write = new IncrementWrite(this.#parts, key, by, checkOptions(MAP_USAGES.increment, options, this.path));
+      return this.#submit(write, options, key);
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /**

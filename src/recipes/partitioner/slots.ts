@@ -1,4 +1,4 @@
-import { hashOf } from '../runtime/hash.ts';
+import { hashOf } from '../../base/util/fnv-hash.ts';
 import type { Work } from './item-works.ts';
 
 /** The number of slots and the hash function are part of the stored format: all processes must agree on them. */

@@ -1,6 +1,6 @@
 import { octetsFromBytes } from '../../base/util/bytes.ts';
+import { hashOf } from '../../base/util/fnv-hash.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { hashOf } from '../runtime/hash.ts';
 import { delayAfterRefusal } from '../runtime/refunds.ts';
 import type { Claim } from './claim.ts';
 

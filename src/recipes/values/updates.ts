@@ -6,7 +6,7 @@ import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
-import { incrementSection, incrementsRefused, offerToLeader } from '../runtime/writer/increments.ts';
+import { IncrementOf, withIncrements } from '../runtime/writer/increments.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import type { Next } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
@@ -97,13 +97,11 @@ class Updates implements Planner<Call, Snapshot> {
   }
 
   /** Lets the leader compute the first calls. The others get the next round. */
-  #planAdditions({ session, calls: all }: Round<Call>): Next<Call> {
-    if (!offerToLeader(session, all)) return undefined;
+  #planAdditions(round: Round<Call>): Next<Call> {
+    const all = round.calls;
     const end = all.findIndex(({ write }) => write.addition?.format !== all[0].write.addition!.format);
     const calls = end === -1 ? all : all.slice(0, end);
-    const section = incrementSection(calls, this.path, '');
-    const { operations } = section;
-    return { calls, operations, sections: [section], refused: (error) => incrementsRefused(session, calls, error) };
+    return withIncrements(round, this.path, { calls, operations: [] }, [new IncrementOf(calls, '')]);
   }
 
   /** Answers the calls, except those that are slow. `data` is the value after them, if any has changed it. */

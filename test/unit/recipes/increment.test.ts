@@ -18,7 +18,7 @@ const upTo = (count) => Array.from({ length: count }, (_, i) => i + 1);
 function observed(real) {
   const seen = { real, sent: [], next: [], lacks: false };
   const multi = ([first, ...rest], options) => {
-    seen.sent.push(/sections .*\+/.test(first.data ?? '') ? 'increments' : 'other');
+    seen.sent.push(rest.some(({ data }) => `${data}`.startsWith('zab-ensemble increments')) ? 'increments' : 'other');
     const send = () => real.multi([seen.lacks ? { ...first, data: null } : first, ...rest], options);
     return seen.next.shift()?.(send) ?? send();
   };
@@ -224,6 +224,27 @@ it('counters and a value at one path keep their order and their codecs', async (
   ]);
   await run(session.create('/empty'));
   expect(await run(new Counter(session, '/empty', { initial: 5 }).add())).toBe(6);
+});
+
+it('counts below a chroot, also at its root', async () => {
+  await run(bed.sim.node(1).session.multi(['/a', '/b'].map((path) => ({ type: 'create', path, data: '5' }))));
+  const [a, b] = await Promise.all(['/a', '/b'].map(async (chroot) => observed(await bed.sim.connect({ chroot }))));
+  const map = await run(SharedMap.open(a.session, '/', { codec: decimal }));
+  expect([await run(map.increment('k', 2, { ttl: 60_000 })), await run(new Counter(b.session, '/').add())]).toEqual([
+    2, 6,
+  ]);
+  expect([bed.sim.node(bed.sim.leader).tree.getData('/a/k').text(), map.ttlOf('k') <= 60_000]).toEqual(['2', true]);
+  expect([...a.sent, ...b.sent]).toEqual(['increments', 'increments']);
+});
+
+it('callers that count the same keys in a loop keep sharing one transaction', async () => {
+  const { session, sent } = observed(await bed.open());
+  const map = await open(session);
+  const count = async (caller) => {
+    for (let i = 0; i < 10; i++) await map.increment(`${(caller + 3 * i) % 12}`);
+  };
+  await run(times(8, count));
+  expect(sent).toHaveLength(10);
 });
 
 describe('beside instances that increment without a pause', () => {

@@ -1,19 +1,22 @@
 import { expect, it } from 'vitest';
 import { Err, Op } from '../../../src/base/model/codes.ts';
-import { INCREMENT, manifestOf, verdictIn } from '../../../src/tree/sections.ts';
-import { check, create, del, Rig, set } from './support.ts';
+import { footprintOf } from '../../../src/tree/footprint.ts';
+import { manifestOf, textOfIncrements, verdictIn } from '../../../src/tree/sections.ts';
+import { check, create, Rig, set, text } from './support.ts';
 
-const MARKER = '/m/.map/mark-1';
+const HOME = '/m/.map';
+const MARKER = `${HOME}/mark-1`;
 
 function bed(options = {}) {
   const rig = new Rig(options);
   const owner = rig.open(1);
-  for (const path of ['/m', '/m/.map']) rig.run(create(path));
+  for (const path of ['/m', HOME]) rig.run(create(path));
   rig.run(create(MARKER, { flags: 1 }), owner);
   let version = 0;
-  const propose = (ops, head = [create(MARKER)]) => {
-    const manifest = set(MARKER, manifestOf(ops.map(() => INCREMENT)), version++);
-    return rig.propose({ op: Op.multi, ops: [manifest, ...head, ...ops] }, owner);
+  const propose = (fields, { head = [], sections = [], ...more } = {}) => {
+    const manifest = set(MARKER, manifestOf(sections.map(({ length }) => length)), version++);
+    const sentinel = create(HOME, { data: text(textOfIncrements(fields)), ...more });
+    return rig.propose({ op: Op.multi, ops: [manifest, ...head, sentinel, ...sections.flat()] }, owner);
   };
   const commit = () => rig.commit(1)[0].err || verdictIn(rig.tree.getData(MARKER)!.text());
   return { rig, propose, commit };
@@ -21,50 +24,85 @@ function bed(options = {}) {
 
 it('adds to outstanding increments, and logs only ordinary operations', () => {
   const { rig, propose, commit } = bed();
-  const txns = ['decimal 1,2 +9000 keep .', 'decimal 4 . keep .', 'decimal 8 . . .'].map((instruction) =>
-    propose([set('/m/a', instruction)]),
-  );
+  const txns = [
+    ['é', '1,2', 'decimal +9000 keep'],
+    ['é', '4', 'decimal  keep'],
+    ['é', '8', 'decimal'],
+  ].map((fields) => propose(fields));
   for (const [i, before] of [0, 3, 7].entries()) {
     expect(commit()).toEqual({ counts: [before], refusals: [] });
     expect(txns[i].digest!.value).toEqual(rig.tree.sum.toLong());
   }
   expect(txns.map(({ body }) => body.txns.slice(1).map(({ type }) => type))).toEqual([
-    [Op.create, Op.create],
-    [Op.setData, Op.setData],
-    [Op.setData, Op.delete],
+    [Op.check, Op.create, Op.create],
+    [Op.check, Op.setData, Op.setData],
+    [Op.check, Op.setData, Op.delete],
   ]);
-  expect(rig.tree.getData('/m/a')!.text()).toBe('15');
+  expect(rig.tree.getData('/m/é')!.text()).toBe('15');
+});
+
+it('reports the sections and the increments of one multi', () => {
+  const { rig, propose, commit } = bed();
+  propose(['a', '5', 'decimal', 'b', '7', ''], { sections: [[check('/missing', -1)], [create('/m/c')]] });
+  expect(commit()).toEqual({ counts: [0, 0], refusals: [{ section: 0, operation: 0, err: Err.noNode }] });
+  expect(['a', 'b', 'c'].map((name) => rig.tree.getData(`/m/${name}`)?.text())).toEqual(['5', '7', 'x']);
 });
 
 it.each([
-  set('/m/a', null),
-  set('/m/a', 'int 1'),
-  set('/m/a', 'float 1 . . .'),
-  set('/m/a', 'int 1,x . . .'),
-  set('/m/a', 'int 2147483647,1,-1 . . .'),
-  set('/m/a', 'decimal Infinity . . .'),
-  set('/m//', 'int 1 . . .'),
-  set('', 'int 1 . . .'),
-  set('/', 'int 1 +5 . .'),
-  set('/missing/a', 'int 1 +5 . .'),
-  del('/m/a'),
-])('refuses only the malformed increment %j', (op) => {
+  ['a', '1', ''],
+  ['a', '1', 'float'],
+  ['a', '1,x', 'int'],
+  ['a', '2147483647,1,-1', 'int'],
+  ['a', 'Infinity', 'decimal'],
+  ['..', '1', 'int +5'],
+  ['\0', '1', 'int'],
+  ['.map', '1', 'int'],
+  ['', '1', 'int'],
+])('refuses only the increment %j, %j, %j', (...fields) => {
   const { rig, propose, commit } = bed();
-  propose([op, set('/m/b', 'decimal 1 . . .')]);
-  expect(commit()).toMatchObject({ counts: [undefined, 0], refusals: [{ section: 0 }] });
-  expect([rig.tree.getChildren('/m'), rig.tree.getChildren('/m/.map')]).toEqual([['.map', 'b'], ['mark-1']]);
+  propose([...fields, 'b', '1', 'decimal']);
+  expect(commit().counts).toEqual([{ err: expect.any(Number) }, 0]);
+  expect([rig.tree.getChildren('/m'), rig.tree.getChildren(HOME)]).toEqual([['.map', 'b'], ['mark-1']]);
 });
 
-it('computes nothing if the head fails', () => {
+it.each([
+  ['the head fails', ['a', '1', 'int'], [check('/fence', -1)], Err.noNode],
+  ['a field is missing', ['a', '1', 'int', 'b'], [], Err.nodeExists],
+  ['there are too many', Array(5000).fill(['a', '1', 'int']).flat(), [], Err.nodeExists],
+])('computes nothing if %s', (_what, fields, head, err) => {
   const { rig, propose, commit } = bed();
-  propose([set('/m/a', 'int 1 . . .')], [check('/fence', -1), create(MARKER)]);
-  expect([commit(), rig.tree.has('/m/a')]).toEqual([Err.noNode, false]);
+  propose(fields, { head });
+  expect([commit(), rig.tree.has('/m/a')]).toEqual([err, false]);
 });
 
 it('refuses the increments whose creates would make the transaction too large', () => {
   const { rig, propose, commit } = bed({ maxData: 20_000 });
   const acl = Array.from({ length: 20 }, (_, i) => ({ perms: 31, scheme: 'ip', id: `10.0.0.${i}` }));
-  const ops = Array.from({ length: 100 }, (_, i) => set(`/m/${i}`, 'int 1 +5 . .'));
-  propose(ops, [create(MARKER, { acl })]);
-  expect([commit().refusals.length, rig.tree.getChildren('/m')!.length - 1]).toEqual([97, 3]);
+  propose(Array.from({ length: 100 }, (_, i) => [`${i}`, '1', 'int +5']).flat(), { acl });
+  expect([commit().counts.filter((count) => count === 0).length, rig.tree.getChildren('/m')!.length - 1]).toEqual([
+    2, 2,
+  ]);
+});
+
+it.each(['int', 'int +5000'])('a full tree refuses only a new key, with the terms %s', (terms) => {
+  let budget = Infinity;
+  const { rig, propose, commit } = bed({ budget: () => budget });
+  propose(['a', '1', terms]);
+  commit();
+  budget = footprintOf(rig.tree);
+  propose(['b'.repeat(200), '1', terms, 'a', '1', '']);
+  expect(commit().counts).toEqual([{ err: Err.quotaExceeded }, 1]);
+  expect(rig.tree.getChildren('/m')).toEqual(['.map', 'a']);
+});
+
+it('never writes the marker, to which the verdict is added later', () => {
+  const rig = new Rig();
+  const owner = rig.open(1);
+  rig.run(create('/mark-1', { flags: 1 }), owner);
+  const expiry = create('/expires-mark-1', { data: text('0') });
+  const sentinel = create('/', { data: text(textOfIncrements(['mark-1', '1', 'int'])) });
+  const txn = rig.propose({ op: Op.multi, ops: [set('/mark-1', manifestOf([]), 0), expiry, sentinel] }, owner);
+  rig.commit();
+  expect(txn.digest!.value).toEqual(rig.tree.sum.toLong());
+  expect(verdictIn(rig.tree.getData('/mark-1')!.text()).counts).toEqual([{ err: Err.badArguments }]);
 });

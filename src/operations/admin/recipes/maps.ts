@@ -1,6 +1,7 @@
+import { keyOf } from '../../../base/model/map-keys.ts';
 import { deadlineIn } from '../../../base/model/recipe-names.ts';
 import { isSame } from '../../../recipes/map/contents.ts';
-import { keyOf, MapLayout } from '../../../recipes/map/layout.ts';
+import { MapLayout } from '../../../recipes/map/layout.ts';
 import { excerptOf, type Reader } from './reader.ts';
 import type { EntryView, MapSummary, MapView } from './views.ts';
 

@@ -4,8 +4,9 @@ import { ZabError } from '../../../base/model/errors.ts';
 import type { Stat } from '../../../base/model/records.ts';
 import { compareZxid } from '../../../base/model/zxid.ts';
 import { announced } from '../../../client/session/announcements.ts';
+import { internalsOf } from '../../../client/session/internals.ts';
 import { MultiError } from '../../../client/session/results.ts';
-import { INCREMENT, manifestOf, type SectionKind, type Verdict, verdictIn } from '../../../tree/sections.ts';
+import { manifestOf, type Verdict, verdictIn } from '../../../tree/sections.ts';
 import { checkFence, type Fence, guardError, guardsOf } from '../fence.ts';
 import { confirming } from '../lease.ts';
 import { isRefusal, isTransient, readNow, sentOnce } from '../retry.ts';
@@ -21,8 +22,10 @@ export interface Conditions extends SendOptions {
   /** Fails the transaction with BAD_VERSION if the parent was deleted and recreated, which versions cannot detect. */
   readonly incarnation?: Incarnation;
   readonly fences?: readonly Fence[];
-  /** The sections that the last operations form. With an increment, they must cover all operations. */
-  readonly sections?: readonly SectionKind[];
+  /** The lengths of the sections that the last operations form. */
+  readonly sections?: readonly number[];
+  /** The number of increments in the operation before the sections. */
+  readonly increments?: number | undefined;
   /** The path of the claim to announce. */
   readonly payer?: string;
 }
@@ -37,9 +40,8 @@ const ALL_APPLIED: Verdict = { refusals: [], counts: [] };
  * version. After a lost reply the same transaction is sent again, and fails on the marker if the first attempt was
  * applied.
  *
- * Resolves to the leader's verdict on the sections. Rejects like `Session.multi`, and with UNIMPLEMENTED if the leader
- * does not compute increments. The outcome is `unknown` only if the signal was aborted, the session ended or the marker
- * was deleted before the result was known.
+ * Resolves to the verdict on its sections and increments, and rejects like `Session.multi`. The outcome is `unknown` only
+ * if the signal was aborted, the session ended or the marker was deleted before the result was known.
  */
 export async function exactlyOnce(
   session: Session,
@@ -83,11 +85,10 @@ async function execute(
   session: Session,
   mark: Marker,
   operations: readonly MultiOperation[],
-  { signal, fences = [], sections = [], verify, sending, payer }: Conditions,
+  { signal, fences = [], sections = [], increments = 0, verify, sending, payer }: Conditions,
 ): Promise<Verdict> {
   const guards = guardsOf(fences);
-  const sentinel: MultiOperation[] = sections.includes(INCREMENT) ? [{ type: 'create', path: mark.path }] : [];
-  const manifest = sections.length > 1 || sentinel.length > 0 ? manifestOf(sections) : null;
+  const manifest = sections.length > 1 || increments > 0 ? manifestOf(sections) : null;
   const count: MultiOperation = { type: 'setData', path: mark.path, data: manifest, version: mark.version };
   /** The result of `count`, unless its reply was lost. */
   let counted: MultiResult | undefined;
@@ -104,8 +105,7 @@ async function execute(
     }
     if (!signal?.aborted) sending?.();
     // The next holder can have the same znode, so after a hold has ended only the marker is asked what happened.
-    const all =
-      objection === undefined ? [count, ...guards, ...sentinel, ...operations] : [{ ...count, data: WITHDRAWN }];
+    const all = objection === undefined ? [count, ...guards, ...operations] : [{ ...count, data: WITHDRAWN }];
     return announced(session, payer, () => confirming(session, session.multi(all, { signal })));
   };
   for (;;) {
@@ -118,8 +118,6 @@ async function execute(
       if (isTransient(error)) continue;
       if (!(error instanceof MultiError)) throw isLost ? lost(error) : error;
       const [ofMark, ...results] = error.results;
-      if (ofMark === null && sentinel.length > 0 && results[guards.length]?.code === 'NODE_EXISTS')
-        throw new ZabError('UNIMPLEMENTED', 'UNIMPLEMENTED: the leader does not compute increments', 'not-done');
       if (ofMark === null) throw guardError(results.slice(0, guards.length)) ?? refused(results.slice(guards.length));
       if (ofMark.code === 'BAD_VERSION' && isLost) break;
       throw isLost ? lost(ofMark) : ofMark;
@@ -129,11 +127,13 @@ async function execute(
   if (objection !== undefined && counted !== undefined) throw objection;
   const isWhole = manifest === null || (counted?.type === 'setData' && counted.stat.dataLength === manifest.length);
   if (isWhole && objection === undefined) return ALL_APPLIED;
-  const data = await dataOf(session, mark, signal);
+  // The replica of this process has the marker already, unless it is still catching up.
+  const local = internalsOf(session).peek?.(mark.path);
+  const data = local?.stat.version === mark.version ? local.text() : await dataOf(session, mark, signal);
   if (data === WITHDRAWN) throw objection;
-  if (sentinel.length > 0 && !data.startsWith(manifest!))
-    throw lost(new ZabError('BAD_VERSION', 'BAD_VERSION: another client has written the marker', 'unknown', mark.path));
-  return verdictIn(data);
+  const verdict = verdictIn(data);
+  if (verdict.counts.length === increments) return verdict;
+  throw lost(new ZabError('BAD_VERSION', 'BAD_VERSION: another client has written the marker', 'unknown', mark.path));
 }
 
 async function dataOf(session: Session, { path }: Marker, signal: AbortSignal | undefined): Promise<string> {

@@ -1,9 +1,11 @@
+import type { MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
-import type { ZabError } from '../../../base/model/errors.ts';
 import { clockOf } from '../../../client/kept/session-state.ts';
-import { GIVE_WAY, instructionOf } from '../../../tree/increments.ts';
+import { GIVE_WAY, type IncrementTerms, textOfTerms } from '../../../tree/increments.ts';
+import { textOfIncrements } from '../../../tree/sections.ts';
 import { runtimeOf } from '../runtime.ts';
-import type { Section } from './plan.ts';
+import type { Increment, Plan } from './plan.ts';
+import type { Round } from './round.ts';
 import type { Addition, WriteCall } from './write-call.ts';
 
 /*
@@ -35,54 +37,69 @@ class LeaderSupport {
   }
 }
 
-function readFirst(calls: readonly WriteCall[]): void {
+function readFirst(calls: readonly WriteCall[]): undefined {
   for (const { write } of calls) if (write.addition !== undefined) write.isBlind = false;
 }
 
-/** Whether the session's leader might compute increments. If not, those among `calls` need a new round. */
-export function offerToLeader(session: Session, calls: readonly WriteCall[]): boolean {
-  if (!runtimeOf(session).one(LeaderSupport).isLacking) return true;
-  readFirst(calls);
-  return false;
+/** Calls that add to one number. They must have additions of one format. */
+export class IncrementOf<Call extends WriteCall> implements Increment<Call> {
+  /** `name` is that of a map's entry, or empty for a counter. */
+  constructor(
+    readonly calls: readonly Call[],
+    readonly name: string,
+  ) {}
+
+  get amounts(): string {
+    const { calls } = this;
+    return calls.length === 1 ? `${amountOf(calls[0])}` : calls.map(amountOf).join();
+  }
+
+  /** Only the first call can create the key, so it decides the expiry unless a later one replaces that. */
+  get decisive(): Addition {
+    const { calls } = this;
+    return (calls.findLast(({ write }) => !write.addition!.keepsExpiry) ?? calls[0]).write.addition!;
+  }
+
+  computed(before: number): void {
+    let value = before;
+    for (const call of this.calls) call.answer = { value: (value += amountOf(call)) };
+  }
+
+  refused(err: number): void {
+    if (err === GIVE_WAY) for (const call of this.calls) call.givesWay = true;
+    else readFirst(this.calls);
+  }
 }
 
-/** A whole transaction with increments was refused. Its calls need a new round. */
-export function incrementsRefused(session: Session, calls: readonly WriteCall[], { code }: ZabError): undefined {
-  if (code === 'UNIMPLEMENTED') runtimeOf(session).one(LeaderSupport).lacked();
-  readFirst(calls);
-}
+const amountOf = ({ write }: WriteCall): number => write.addition!.amount;
 
 /**
- * The section that adds the amounts of `calls` to the znode at `path`. They must have additions of one format. `turn`
- * is what the name of the znode's wait queue adds to the common one.
+ * Adds increments to a plan whose operations are all in sections. `parent` is that of its markers. Returns undefined if
+ * the leader is known to lack increments, so that the calls need a new round.
  */
-export function incrementSection<Call extends WriteCall>(
-  calls: readonly Call[],
-  path: string,
-  turn: string,
-): Section<Call> {
-  const amounts: number[] = [];
-  // Only the first call can create the key, so it decides the expiry unless a later one replaces that.
-  let decisive: Addition = calls[0].write.addition!;
-  for (const { write } of calls) {
-    amounts.push(write.addition!.amount);
-    if (!write.addition!.keepsExpiry) decisive = write.addition!;
+export function withIncrements<Call extends WriteCall>(
+  { session, calls: waiting }: Round<Call>,
+  parent: string,
+  plan: Plan<Call>,
+  increments: readonly IncrementOf<Call>[],
+): Plan<Call> | undefined {
+  const support = runtimeOf(session).one(LeaderSupport);
+  if (support.isLacking) return readFirst(waiting);
+  const fields: string[] = [];
+  let last: IncrementTerms | undefined;
+  for (const { calls, name, amounts, decisive } of increments) {
+    // A call gives way only once, so that it cannot starve either.
+    const insists = calls[0].givesWay;
+    const { format, expiry, keepsExpiry } = decisive;
+    const isSame =
+      last?.format === format && last.expiry === expiry && last.keepsExpiry === keepsExpiry && last.insists === insists;
+    fields.push(name, amounts, isSame ? '' : textOfTerms((last = { format, expiry, keepsExpiry, insists })));
   }
-  const { format, expiry, keepsExpiry } = decisive;
-  // A call gives way only once, so that it cannot starve either.
-  const data = instructionOf({ format, amounts, expiry, keepsExpiry, turn: calls[0].givesWay ? undefined : turn });
-  return {
-    calls,
-    operations: [{ type: 'setData', path, data }],
-    increment: {
-      computed(before) {
-        let value = before;
-        for (let i = 0; i < calls.length; i++) calls[i].answer = { value: (value += amounts[i]) };
-      },
-      refused(err) {
-        if (err === GIVE_WAY) for (const call of calls) call.givesWay = true;
-        else readFirst(calls);
-      },
-    },
+  const sentinel: MultiOperation = { type: 'create', path: parent, data: textOfIncrements(fields) };
+  const { calls, sections, operations, applied } = plan;
+  const refused: Plan<Call>['refused'] = (_, failed) => {
+    if (failed === sentinel) support.lacked();
+    return readFirst(calls);
   };
+  return { calls, sections, operations: [sentinel, ...operations], applied, refused, increments };
 }

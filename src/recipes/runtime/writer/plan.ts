@@ -16,6 +16,8 @@ export interface Plan<Call extends WriteCall> extends Pick<Conditions, 'fences' 
   readonly incarnation?: Incarnation;
   /** A division of the calls and the last operations. The leader can refuse some sections, and apply the others. */
   readonly sections?: readonly Section<Call>[];
+  /** The increments that the first operation carries. They divide the calls further. */
+  readonly increments?: readonly Increment<Call>[];
   /** The calls settle after this, which is for a recipe that shows its own writes. A marker leaves no `results`. */
   applied?(results: readonly MultiResult[]): Promise<void> | void;
   /** These sections have met conflicts, and the others are settled. By default the calls get a new round. */
@@ -33,8 +35,13 @@ export interface Section<Call> {
   readonly operations: readonly MultiOperation[];
   /** Called when the transaction is first sent. `outcome` resolves when the section is applied. */
   sent?(outcome: Promise<unknown>): void;
-  /** Set if its only operation is an increment. One of these is called when the transaction is applied. */
-  readonly increment?: { computed(before: number): void; refused(err: number): void };
+}
+
+/** Calls whose answers the leader computes (increments.ts). One method is called when the transaction is applied. */
+export interface Increment<Call> {
+  readonly calls: readonly Call[];
+  computed(before: number): void;
+  refused(err: number): void;
 }
 
 /** It has a number instead of an error, whose stack trace would cost more than the retry. */

@@ -248,7 +248,7 @@ export class Round<Call extends WriteCall> {
           error instanceof MultiError ? operations[error.results.findIndex(Boolean)] : undefined,
         );
       }
-      if (transaction.refusals.length > 0) return this.#settlePartly(plan, transaction.refusals);
+      if (transaction.isPartial) return this.#settlePartly(plan, transaction.refusals);
     }
     for (const call of calls) call.settle();
     // The callers' next calls would otherwise wait for this round where they have its keys, and miss the shared one.
@@ -261,12 +261,10 @@ export class Round<Call extends WriteCall> {
     for (const call of plan.calls) if (call.mayBeApplied) call.settle();
     this.calls = plan.calls.filter(({ mayBeApplied }) => !mayBeApplied);
     for (const { section, err } of refusals) {
-      if (section.increment !== undefined) section.increment.refused(err);
-      else
-        for (const call of section.calls) {
-          call.losses++;
-          call.isAlone ||= !CONFLICTS.includes(err);
-        }
+      for (const call of section.calls) {
+        call.losses++;
+        call.isAlone ||= !CONFLICTS.includes(err);
+      }
     }
     return plan.partlyRefused?.(refusals.filter(({ err }) => CONFLICTS.includes(err)));
   }

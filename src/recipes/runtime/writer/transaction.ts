@@ -5,7 +5,7 @@ import { assert } from '../../../base/util/assert.ts';
 import { isLive } from '../../../client/kept/session-state.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
-import { INCREMENT, type Verdict } from '../../../tree/sections.ts';
+import type { Verdict } from '../../../tree/sections.ts';
 import { isRefusal } from '../retry.ts';
 import { atMostOnce } from './at-most-once.ts';
 import { exactlyOnce } from './exactly-once.ts';
@@ -43,6 +43,8 @@ export class PlanTransaction<Call extends WriteCall> {
   /** Resolves when the transaction is applied, apart from {@link refusals}. */
   readonly outcome: Promise<void>;
   refusals: readonly Refusal<Call>[] = [];
+  /** Whether a section or an increment was refused. */
+  isPartial = false;
   results: readonly MultiResult[] = [];
   #state: TransactionState = 'planned';
   readonly #session: Session;
@@ -83,10 +85,8 @@ export class PlanTransaction<Call extends WriteCall> {
     else this.#grace = this.#terms.clock.setTimer(wait.deadline - wait.startedAt, abort);
   }
 
-  async #send(
-    { calls, operations, incarnation, verify: verifyPlan, sections = [], fences: own = [] }: Plan<Call>,
-    sent?: () => void,
-  ): Promise<void> {
+  async #send(plan: Plan<Call>, sent?: () => void): Promise<void> {
+    const { calls, operations, incarnation, verify: verifyPlan, sections = [], fences: own = [] } = plan;
     const { clock, markers } = this.#terms;
     const { signal } = this.#abort;
     const fences = [...own];
@@ -101,12 +101,13 @@ export class PlanTransaction<Call extends WriteCall> {
       for (const { check } of calls) check?.();
       verifyPlan?.();
     };
-    const kinds = sections.map((section) => (section.increment ? INCREMENT : section.operations.length));
+    const lengths = sections.map((section) => section.operations.length);
     const payer = calls[0]?.isAnnounced ? calls[0].payer : undefined;
-    const conditions = { payer, signal, incarnation, fences, sections: kinds, verify, sending };
+    const increments = plan.increments?.length;
+    const conditions = { payer, signal, incarnation, fences, sections: lengths, increments, verify, sending };
     try {
       if (markers === undefined) this.results = await atMostOnce(this.#session, operations, conditions);
-      else this.#accept(await exactlyOnce(this.#session, markers, operations, conditions), sections);
+      else this.#accept(await exactlyOnce(this.#session, markers, operations, conditions), plan);
       this.#enter('applied');
     } catch (error) {
       this.#enter(this.#state === 'planned' || isRefusal(error) ? 'refused' : 'lost');
@@ -116,14 +117,27 @@ export class PlanTransaction<Call extends WriteCall> {
     }
   }
 
-  #accept({ refusals, counts }: Verdict, sections: readonly Section<Call>[]): void {
+  #accept({ refusals, counts }: Verdict, { sections = [], increments = [] }: Plan<Call>): void {
     this.refusals = refusals.map(({ section, operation, err }) => ({
       section: sections[section],
       failed: sections[section].operations[operation],
       err,
     }));
-    for (const { section } of this.refusals) for (const call of section.calls) call.transaction = undefined;
-    for (const [at, count] of counts.entries()) if (count !== undefined) sections[at].increment?.computed(count);
+    for (const { section } of this.refusals) this.#leave(section.calls);
+    for (let at = 0; at < increments.length; at++) {
+      const count = counts[at];
+      if (typeof count === 'number') increments[at].computed(count);
+      else {
+        this.#leave(increments[at].calls);
+        increments[at].refused(count.err);
+      }
+    }
+  }
+
+  /** These calls were certainly not applied. */
+  #leave(calls: readonly Call[]): void {
+    this.isPartial = true;
+    for (const call of calls) call.transaction = undefined;
   }
 
   async #outcomeOf(section: Section<Call>): Promise<void> {

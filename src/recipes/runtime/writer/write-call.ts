@@ -4,10 +4,11 @@ import { explainAbort, Wait, type WaitSubject } from '../../../client/kept/wait.
 import { currentPayer } from '../../../client/session/announcements.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, onAbort, unlistenToAbort } from '../../../io/async/abort.ts';
-import type { Increment } from '../../../tree/increments.ts';
+import type { IncrementTerms } from '../../../tree/increments.ts';
 import { countWrite, type Fence, fencedError, fenceOf, type WriteOptions } from '../fence.ts';
 import { currentCheck } from '../job.ts';
 import type { Key } from './lane.ts';
+import type { PendingWrites } from './pending-writes.ts';
 
 /** What a call returns or throws. */
 export type Answer = { readonly value: unknown } | { readonly error: unknown };
@@ -18,7 +19,7 @@ const NOTHING: Answer = { value: undefined };
 export type TransactionState = 'planned' | 'sent' | 'applied' | 'refused' | 'lost';
 
 /** What a call adds to a number, for a leader that computes the result (increments.ts). */
-export interface Addition extends Pick<Increment, 'format' | 'expiry' | 'keepsExpiry'> {
+export interface Addition extends Omit<IncrementTerms, 'insists'> {
   readonly amount: number;
 }
 
@@ -65,12 +66,15 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   transaction: { readonly state: TransactionState; cancelled(call: WriteCall): void } | undefined;
   /** Undefined without a timeout. */
   wait: Wait | undefined;
+  /** What the writer releases when the call has settled: its memory, and a shutdown that waits for it. */
+  counted: PendingWrites | undefined;
+  finished: (() => void) | undefined;
   readonly #subject: WaitSubject;
   readonly #timeout: number | undefined;
   #signal: AbortSignal | undefined;
   #resolve!: (value: unknown) => void;
   #reject!: (error: unknown) => void;
-  #ended: ((wasCancelled: boolean) => void) | undefined;
+  #ended: ((call: never, wasCancelled: boolean) => void) | undefined;
   #tellFence: ((error?: unknown) => void) | undefined;
 
   /** The recipe has checked the `options`, except for the value of the fence. Throws BAD_ARGUMENTS. */
@@ -103,7 +107,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   }
 
   /** Starts to watch its signal and its timeout. */
-  start(ended: (wasCancelled: boolean) => void): void {
+  start(ended: (call: this, wasCancelled: boolean) => void): void {
     this.#ended = ended;
     if (this.#timeout !== undefined) {
       this.wait = new Wait(this.#subject, { signal: this.#signal, timeout: this.#timeout });
@@ -151,7 +155,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     unlistenToAbort(this.#signal, this);
     this.wait?.end();
     this.#tellFence?.('error' in answer ? answer.error : undefined);
-    this.#ended?.(wasCancelled);
+    this.#ended?.(this as never, wasCancelled);
     if ('error' in answer) this.#reject(answer.error);
     else this.#resolve(answer.value);
   }

@@ -102,23 +102,26 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
       this.#checkIdle();
       throw error;
     }
-    const finished = source && acceptWrite(source);
+    call.finished = source && acceptWrite(source);
+    call.counted = all;
     all?.add(call.bytes);
     this.#pending++;
     this.#bytes += call.bytes;
     this.#append(call);
-    call.start((wasCancelled) => {
-      this.#pending--;
-      this.#bytes -= call.bytes;
-      all?.remove(call.bytes);
-      const lane = this.#remove(call);
-      if (wasCancelled) lane?.round?.cancelled();
-      this.planner.ended?.(call);
-      finished?.();
-      this.#checkIdle();
-    });
+    call.start(this.#ended);
     return call.result as Promise<Result>;
   }
+
+  readonly #ended = (call: Call, wasCancelled: boolean): void => {
+    this.#pending--;
+    this.#bytes -= call.bytes;
+    call.counted?.remove(call.bytes);
+    const lane = this.#remove(call);
+    if (wasCancelled) lane?.round?.cancelled();
+    this.planner.ended?.(call);
+    call.finished?.();
+    this.#checkIdle();
+  };
 
   cancelAll(reason: unknown): void {
     for (const calls of [...new Set(this.lanes.values()), this.#withdrawn])

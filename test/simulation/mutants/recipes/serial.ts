@@ -90,8 +90,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'a write that is in flight is applied after the release',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: '[count, ...guards, ...sentinel, ...operations]',
-    replace: "[count, ...guards.map(() => ({ type: 'check', path: '/' })), ...sentinel, ...operations]",
+    find: '[count, ...guards, ...operations]',
+    replace: "[count, ...guards.map(() => ({ type: 'check', path: '/' })), ...operations]",
     seeds: 130,
   },
   {
@@ -137,7 +137,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/tree/prepare.ts',
     find: 'for (const txn of own) txns.push(this.#hasPartFailed ? SKIPPED : txn);',
     replace:
-      'const forced = (computed?.ops ?? requested).map((op) => ({ ...op, version: -1 })); for (const txn of this.#hasPartFailed ? this.#parts(forced) : own) txns.push(this.#hasPartFailed ? SKIPPED : txn);',
+      'const forced = ops.slice(txns.length, txns.length + own.length).map((op) => ({ ...op, version: -1 })); for (const txn of this.#hasPartFailed ? this.#parts(forced) : own) txns.push(this.#hasPartFailed ? SKIPPED : txn);',
     seeds: 150,
   },
   {
@@ -145,8 +145,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'their writes are lost',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: 'return verdictIn(data);',
-    replace: 'return { ...verdictIn(data), refusals: [] };',
+    find: 'return verdict;',
+    replace: 'return { ...verdict, refusals: [] };',
     seeds: 150,
   },
   {
@@ -172,17 +172,17 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'the window of a rate limit never ends, or starts again',
     plan: 'recipes',
     file: 'src/tree/increments.ts',
-    find: 'isLive && increment.keepsExpiry ? kept : increment.expiry',
-    replace: 'increment.expiry',
+    find: 'isLive && terms.keepsExpiry ? kept : terms.expiry',
+    replace: 'terms.expiry',
     seeds: 60,
   },
   {
-    name: 'serial: the increments of a section all get its last sum',
+    name: 'serial: the increments of a key all get its last sum',
     why: 'two calls have the same result',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/increments.ts',
-    find: '{ value: (value += amounts[i]) }',
-    replace: '{ value: amounts.reduce((sum, amount) => sum + amount, value) }',
+    find: '{ value: (value += amountOf(call)) }',
+    replace: '{ value: this.calls.reduce((sum, one) => sum + amountOf(one), value) }',
     seeds: 60,
   },
   {
