@@ -27,6 +27,7 @@ export const isSignal = (value: object): boolean => typeof (value as Partial<Abo
 export function show(value: unknown): string {
   if (typeof value === 'string') return value.length > 40 ? 'a long string' : JSON.stringify(value);
   if (typeof value === 'function') return 'a function';
+  if (typeof value === 'bigint') return `${value}n`;
   if (typeof value !== 'object' || value === null) return String(value);
   if (Symbol.iterator in value) return Array.isArray(value) ? 'a list' : 'a collection';
   return isSignal(value) ? 'an AbortSignal' : 'then' in value ? 'a promise' : 'an object';

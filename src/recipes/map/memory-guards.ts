@@ -9,22 +9,20 @@ import { onAbort } from '../../io/async/abort.ts';
 const MAX_COPIES = 100;
 const OPEN_ONCE = 'Open the map once and share it, or close each one after its use';
 
-/** Counts the open maps of a node or a session, by path. Those that are still loading do not count. */
+/** Counts the maps of a node or a session that are open or loading, by path. */
 export class OpenMaps {
   readonly #counts = new SteadyMap<string, number>();
 
-  /** Returns how many maps of `path` are open. Throws OVERLOADED if there must be no other. */
-  admit(path: string): number {
-    const count = this.#counts.get(path) ?? 0;
-    if (count < MAX_COPIES) return count;
-    const why = `the map was not opened, because it is already open ${count} times, each with a copy of all entries`;
-    throw new ZabError('OVERLOADED', `OVERLOADED ${path}: ${why}. ${OPEN_ONCE}`, 'not-done', path);
-  }
-
-  /** Counts a map until `closing` is aborted. */
-  add(path: string, closing: AbortSignal): void {
+  /** Counts a map until `closing` is aborted, and returns how many its path has at any time. Throws OVERLOADED. */
+  add(path: string, closing: AbortSignal): () => number {
+    const copies = (): number => this.#counts.get(path) ?? 0;
+    if (copies() >= MAX_COPIES) {
+      const why = `the map was not opened, because it is already open ${MAX_COPIES} times, each with a copy of all entries`;
+      throw new ZabError('OVERLOADED', `OVERLOADED ${path}: ${why}. ${OPEN_ONCE}`, 'not-done', path);
+    }
     this.#change(path, 1);
     onAbort(closing, () => this.#change(path, -1));
+    return copies;
   }
 
   #change(path: string, by: number): void {
@@ -36,8 +34,8 @@ export class OpenMaps {
 
 /** The estimated memory of one map's entries, which counts in its node's account while the map is open. */
 export class MapMemory {
-  /** How many other maps of the same path were open when this one began to load. */
-  copies = 0;
+  /** How many maps of the same path there are, including this one. */
+  copies = (): number => 1;
   readonly #size: Size = { data: 0, objects: 0 };
   #account: MemoryAccount | undefined;
 
@@ -61,12 +59,13 @@ export class MapMemory {
 
   /** Throws QUOTA_EXCEEDED if there is no memory to load more than the `entries` of the map at `path`. */
   checkRoom(path: string, entries: number): void {
-    const all = { data: this.#size.data * (this.copies + 1), objects: this.#size.objects * (this.copies + 1) };
+    const copies = this.copies();
+    const all = { data: this.#size.data * copies, objects: this.#size.objects * copies };
     if (!this.#account?.isLarge(all) || !this.#account.memory?.isExhausted()) return;
     const progress = `it was nearly used up after ${entries} entries`;
     const why = `the map was not opened, because its decoded values do not fit into the memory of this process: ${progress}`;
     const remedy =
-      this.copies > 0
+      copies > 1
         ? `The map is already open. ${OPEN_ONCE}`
         : 'Give the process more memory, or delete entries through a session';
     throw new ZabError('QUOTA_EXCEEDED', `QUOTA_EXCEEDED ${path}: ${why}. ${remedy}`, 'not-done', path);

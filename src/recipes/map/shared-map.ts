@@ -161,9 +161,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const map = new this(source, path, checkOptions(MAP_USAGES.open, options, path));
     const others = runtimeOf(nodeOf(source) ?? source).one(OpenMaps);
     try {
-      map.#contents.memory.copies = others.admit(map.path);
+      map.#contents.memory.copies = others.add(map.path, map.#closing.signal);
       await withWaitOptions({ ...map.#subject, usage: MAP_USAGES.open }, options, ({ signal }) => map.#load(signal));
-      others.add(map.path, map.#closing.signal);
       return map;
     } catch (error) {
       await map.close();

@@ -74,6 +74,7 @@ test.each<[string, Use, number]>([
   ['an element of a queue', elements(), 5],
   ['an element with a `delay`', elements(() => ({ delay: HOUR })), 5],
   ['an element with an `id`', elements((id) => ({ id })), 5],
+  ['an element with both', elements((id) => ({ id, delay: HOUR })), 5],
 ])('%s takes the bytes that the page states', async (label, use, path) => {
   const formula = cellOf(label).replaceAll('`', '').replaceAll('×', '*');
   const stated: number = runInNewContext(formula, { path, data: 10, id: 20 });

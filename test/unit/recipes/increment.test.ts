@@ -270,9 +270,8 @@ describe('beside instances that increment without a pause', () => {
     });
     const far = observed(await bed.sim.connect());
     const slowly = (send) => new Promise((resolve) => bed.sim.clock.setTimer(20, resolve)).then(send);
-    far.next.push(...Array(40).fill(slowly));
+    far.next.push(...Array(15).fill(slowly), () => Promise.reject(new Error('the write has starved')));
     await run(write(await open(far.session), far.session));
-    expect(far.next.length).toBeGreaterThan(0);
     await bed.sim.advance(50);
     isOver = true;
     await run(Promise.all(loops));

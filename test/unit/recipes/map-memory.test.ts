@@ -63,10 +63,10 @@ test.each(['node', 'session'])('a %s refuses another copy of a map that it has o
   await using node = await createEnsembleNode({ storage: memoryStorage() });
   const source = kind === 'node' ? node : await node.openSession();
   const open = (path = '/map') => SharedMap.open(source, path, { codec: text });
-  // A burst of short uses is no leak.
-  await Promise.all(Array.from({ length: 150 }, () => open().then((map) => map.close())));
-  const maps = [];
-  while (maps.length < 100) maps.push(await open());
+  for (let i = 0; i < 150; i++) await open().then((map) => map.close());
+  const burst = await Promise.allSettled(Array.from({ length: 150 }, () => open()));
+  const maps = burst.flatMap(({ value }) => value ?? []);
+  expect(maps).toHaveLength(100);
   const message = expect.stringContaining('already open 100 times');
   await expect(open()).rejects.toMatchObject({ code: 'OVERLOADED', outcome: 'not-done', message });
   await open('/other');
