@@ -171,7 +171,8 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
         this.current = session;
         this.#failure = undefined;
         if (!signal.aborted) this.emit('session', session);
-        for (const resolve of this.#readyCalls) resolve(session);
+        // The variable of a loop would keep the last call and its async context alive until the session ends.
+        this.#readyCalls.forEach((resolve) => void resolve(session));
         pause = this.#min;
         const unfollow = this.#drain.follow(internalsOf(session).drain);
         await whenOver(session, signal).catch(() => {});
