@@ -3,8 +3,8 @@ import { getOrAdd } from '../base/util/get-or-add.ts';
 import { LongMap } from '../base/util/long-map.ts';
 import { SteadySet } from '../base/util/steady-map.ts';
 import { longAt, OWNER, OwnerKind, ownerKind } from './store/row.ts';
-import { SlotSet } from './store/slot-set.ts';
-import type { Slots, ZnodeTable } from './store/znode-table.ts';
+import { SlotSet, type Slots } from './store/slot-set.ts';
+import type { ZnodeTable } from './store/znode-table.ts';
 
 /**
  * Not part of the public API. Tracks which znodes (by slot) belong to a session, are containers or have a TTL.
@@ -12,8 +12,16 @@ import type { Slots, ZnodeTable } from './store/znode-table.ts';
  */
 export class Owners {
   readonly #ephemerals = new LongMap<SteadySet<number>>();
-  readonly containers = new SlotSet();
-  readonly ttls = new SlotSet();
+  readonly #containers = new SlotSet();
+  readonly #ttls = new SlotSet();
+
+  get containers(): Slots {
+    return this.#containers;
+  }
+
+  get ttls(): Slots {
+    return this.#ttls;
+  }
 
   of(session: Long): Slots | undefined {
     return this.#ephemerals.get(session);
@@ -48,6 +56,6 @@ export class Owners {
   }
 
   #disposableOf(kind: number): SlotSet | undefined {
-    return kind === OwnerKind.container ? this.containers : kind === OwnerKind.ttl ? this.ttls : undefined;
+    return kind === OwnerKind.container ? this.#containers : kind === OwnerKind.ttl ? this.#ttls : undefined;
   }
 }

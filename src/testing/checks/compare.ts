@@ -16,6 +16,7 @@ import {
   PZXID,
   VERSION,
 } from '../../tree/store/row.ts';
+import type { Slots } from '../../tree/store/slot-set.ts';
 import { CHILDREN } from '../../tree/store/znode-table.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 
@@ -131,7 +132,7 @@ export function checkTree(tree: ZnodeTree): string | null {
 }
 
 /** The list that must hold an owned znode, or null for one without an owner. */
-function ownerList({ table, owners }: ZnodeTree, slot: number): Pick<Set<number>, 'has'> | undefined | null {
+function ownerList({ table, owners }: ZnodeTree, slot: number): Slots | undefined | null {
   const words = table.words(slot);
   switch (ownerKind(words[OWNER], words[OWNER + 1])) {
     case OwnerKind.session:

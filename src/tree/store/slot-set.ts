@@ -1,8 +1,14 @@
 /**
- * Not part of the public API. A bit set of slots. A `Set` stalls while it grows, and holds only 16.7 million entries.
+ * Not part of the public API. A set of slots that the receiver only reads.
  * @internal
  */
-export class SlotSet {
+export interface Slots extends Iterable<number> {
+  readonly size: number;
+  has(slot: number): boolean;
+}
+
+/** A bit set of slots. A `Set` stalls while it grows, and holds only 16.7 million entries. */
+export class SlotSet implements Slots {
   #words = new Int32Array(0);
   #size = 0;
 

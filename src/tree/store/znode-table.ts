@@ -19,6 +19,7 @@ import {
   statOf,
   zxidAt,
 } from './row.ts';
+import type { Slots } from './slot-set.ts';
 import { BELOW, BYTES_BELOW, CHILDREN, FIRST_CHILD, StatTable } from './stat-table.ts';
 import { ZnodeTexts } from './znode-texts.ts';
 
@@ -53,15 +54,6 @@ ROW_OFFSETS[PARENT] = 7;
 ROW_OFFSETS[NEXT] = 8;
 ROW_OFFSETS[PREVIOUS] = 9;
 ROW_OFFSETS[CRC] = 10;
-
-/**
- * Not part of the public API. A set of slots that the receiver only reads.
- * @internal
- */
-export interface Slots extends Iterable<number> {
-  readonly size: number;
-  has(slot: number): boolean;
-}
 
 /** The offset of a slot's row within its page. */
 const rowOffset = (slot: number): number => (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
