@@ -87,6 +87,8 @@ export class Outbox {
   readonly persist: PersistOp[] = [];
   readonly sendLinks: LinkToken[] = [];
   readonly sendMessages: QuorumMessage[] = [];
+  /** The links whose queued messages answer a request. The caller at the other end is waiting for them. */
+  readonly answered: LinkToken[] = [];
   readonly durableSends: DurableSend[] = [];
   readonly committed: LogEntry[] = [];
   readonly actions: Action[] = [];
@@ -108,6 +110,7 @@ export class Outbox {
       this.persist,
       this.sendLinks,
       this.sendMessages,
+      this.answered,
       this.durableSends,
       this.committed,
       this.actions,
@@ -156,6 +159,10 @@ export class Outbox {
   send(link: LinkToken, message: QuorumMessage): void {
     this.sendLinks.push(link);
     this.sendMessages.push(message);
+  }
+
+  answer(link: LinkToken): void {
+    if (!this.answered.includes(link)) this.answered.push(link);
   }
 
   /** Sends after every write requested so far is durable. These messages keep their relative order. */

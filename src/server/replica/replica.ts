@@ -714,7 +714,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
   }
 
   #send(): void {
-    const { sendLinks, sendMessages, durableSends } = this.#out;
+    const { sendLinks, sendMessages, answered, durableSends } = this.#out;
     let isUnbatched = this.#unbatchedWrites.areExpected(this.#inFlight);
     if (isUnbatched && sendLinks.length > 0 && this.#out.committed.length > 0) {
       isUnbatched = !this.#writeLoop.isRunning;
@@ -722,14 +722,18 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
       if (this.#writeLoop.committed()) this.#drainLater();
     }
     this.#learnerMetrics.sending(sendLinks, sendMessages);
+    // At the end of the turn, an answer would have waited for this server to apply it and to run its own callers.
+    const answers = answered.length === 0 ? undefined : answered.map((link) => sendLinks.lastIndexOf(link));
     // The last of several messages to a link flushes the others too.
     for (let i = 0; i < sendLinks.length; i++) {
       const link = sendLinks[i] as QuorumLink;
-      link.send(this.#extended(link, sendMessages[i]), isUnbatched && sendLinks[i + 1] !== link);
+      const isUrgent = (isUnbatched && sendLinks[i + 1] !== link) || answers?.includes(i) === true;
+      link.send(this.#extended(link, sendMessages[i]), isUrgent);
     }
     this.#learnerMetrics.sent();
     clearArray(sendLinks);
     clearArray(sendMessages);
+    clearArray(answered);
     this.#durableSends.add(durableSends, isUnbatched);
     clearArray(durableSends);
   }

@@ -770,6 +770,7 @@ export class Leader {
       else h.forwardCommit(inform);
     }
     if (isDeferred) this.#informs.add(entry);
+    if (from !== null) this.#ctx.out.answer(from);
   }
 
   // ---- reconfiguration ----

@@ -19,13 +19,15 @@ test('a write is expected to be unbatched when several before it were, and no ot
   expect(writes.areExpected(0)).toBe(false);
 });
 
+type Sent = (type: number, isUrgent: boolean, link: QuorumLink) => void;
+
 /** Reports the type of each message and whether it was urgent, or followed at once by an urgent one. */
-function recording(transport: Transport, sent: (type: number, isUrgent: boolean) => void): Transport {
+function recording(transport: Transport, sent: Sent): Transport {
   const record = (link: QuorumLink): QuorumLink => {
     const send = link.send.bind(link);
     const buffered: number[] = [];
     const flush = (isUrgent: boolean): void => {
-      for (const type of buffered.splice(0)) sent(type, isUrgent);
+      for (const type of buffered.splice(0)) sent(type, isUrgent, link);
     };
     link.send = (message, isUrgent = false) => {
       buffered.push(message.type);
@@ -56,7 +58,7 @@ function recording(transport: Transport, sent: (type: number, isUrgent: boolean)
 }
 
 /** Starts three servers, and then stops their time so that no PING becomes due and flushes the messages under test. */
-async function startRecorded(sent: (type: number, isUrgent: boolean) => void) {
+async function startRecorded(sent: Sent) {
   const rig = new Rig({ voters: 3 });
   const now = vi.spyOn(rig.clock, 'now');
   for (const { id } of rig.servers) rig.make(id, { transport: recording(rig.network.transport(), sent) });
@@ -81,13 +83,33 @@ test('messages of an unbatched write are sent immediately, and those of concurre
   await Promise.all(Array.from({ length: 20 }, (_, i) => session.create(`/many${i}`)));
   seen = new Map();
   await Promise.all(Array.from({ length: 20 }, (_, i) => session.create(`/more${i}`)));
-  for (const step of steps) expect(seen.get(step), `packets of type ${step}`).not.toContain(true);
+  for (const step of [Packet.REQUEST, Packet.PROPOSAL, Packet.ACK])
+    expect(seen.get(step), `packets of type ${step}`).not.toContain(true);
+  await rig.stopAll();
+});
+
+test('among concurrent writes, a COMMIT is sent immediately only to the follower whose caller awaits it', async () => {
+  const commits = new Map<QuorumLink, Set<boolean>>();
+  const { rig, leader, others } = await startRecorded((type, isUrgent, link) => {
+    if (type === Packet.COMMIT) commits.set(link, (commits.get(link) ?? new Set()).add(isUrgent));
+  });
+  const urgenciesOfWritesAt = async (node) => {
+    const write = () => Promise.all(Array.from({ length: 20 }, () => node.session.setData('/', 'x')));
+    await write();
+    await rig.converge();
+    commits.clear();
+    await write();
+    await rig.converge();
+    return [...commits.values()].map((urgencies) => [...urgencies].join()).sort();
+  };
+  expect(await urgenciesOfWritesAt(others[0])).toEqual(['false', 'true']);
+  expect(await urgenciesOfWritesAt(leader)).toEqual(['false', 'false']);
   await rig.stopAll();
 });
 
 test("the COMMIT of a write at the leader leaves with the proposal of that caller's next write", async () => {
   const seen: [type: number, isUrgent: boolean][] = [];
-  const { rig, leader } = await startRecorded((...message) => seen.push(message));
+  const { rig, leader } = await startRecorded((type, isUrgent) => seen.push([type, isUrgent]));
   const session = await leader.openSession();
   for (let i = 0; i < 20; i++) await session.create(`/before${i}`);
   seen.length = 0;
