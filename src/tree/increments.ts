@@ -7,6 +7,7 @@ import { type Octets, octetsFromText } from '../base/util/bytes.ts';
 import type { Outstanding, PendingZnode } from './outstanding.ts';
 import { inner, parentOf } from './paths.ts';
 import type { PendingTree } from './pending-tree.ts';
+import type { Count } from './sections.ts';
 import { MTIME, MZXID, numberAt } from './store/row.ts';
 
 /*
@@ -57,12 +58,10 @@ export interface IncrementContext {
   /** How many more bytes the transaction can have than its request. */
   readonly room: { bytes: number };
   mayRead(znode: PendingZnode): boolean;
-}
-
-/** The ordinary writes of an increment, and the value to which its amounts are added. */
-export interface Computed {
-  readonly ops: readonly MultiOp[];
-  readonly before: number;
+  /** Prepares the write of a znode that has been found, and returns the error number. */
+  setData(znode: PendingZnode, data: Octets): number;
+  /** Prepares all of the operations or none, and returns the error number. */
+  writeAll(ops: readonly MultiOp[]): number;
 }
 
 /** Computes the increments of one request. The parent of its marker is a counter, or the `.map` znode of a map. */
@@ -92,34 +91,52 @@ export class Increments {
   }
 
   /**
-   * `name` is that of an entry, or empty for a counter. An empty `text` repeats the previous terms. Returns the error
-   * number if the increment is refused.
+   * Prepares the writes of one increment. `name` is that of an entry, or empty for a counter. An empty `text` repeats
+   * the previous terms.
    */
-  compute(name: string, amounts: string, text: string): Computed | number {
+  prepare(name: string, amounts: string, text: string): Count {
     const { out, time } = this.#context;
     const terms = text === '' ? this.#terms : (this.#terms = termsIn(text));
-    if (terms === undefined) return Err.badArguments;
-    if (!terms.insists && this.#mustGiveWay(name)) return GIVE_WAY;
+    if (terms === undefined) return { err: Err.badArguments };
+    if (!terms.insists && this.#mustGiveWay(name)) return { err: GIVE_WAY };
     const path = name === '' ? this.#context.sentinel.path : this.#entries + name;
-    if (path === this.#context.marker) return Err.badArguments;
+    if (path === this.#context.marker) return { err: Err.badArguments };
     const entry = out.find(inner(path));
-    if (entry !== null && !this.#mayReveal(entry)) return Err.noAuth;
-    const expiryPath = `${this.#home}/${EXPIRY_PREFIX}${name}`;
-    const expiry = name !== '' && this.#mayHaveExpiries ? out.find(expiryPath) : null;
+    if (entry !== null && !this.#mayReveal(entry)) return { err: Err.noAuth };
+    const expiry = name !== '' && this.#mayHaveExpiries ? out.find(this.#expiryOf(name)) : null;
     const deadline = deadlineOf(entry, expiry);
     const isLive = entry !== null && time < deadline;
     const before = isLive ? numberIn(entry, terms.format) : 0;
-    if (before === undefined) return Err.marshallingError;
+    if (before === undefined) return { err: Err.marshallingError };
     const sum = sumOf(before, amounts, terms.format);
-    if (sum === undefined) return Err.badArguments;
+    if (sum === undefined) return { err: Err.badArguments };
 
-    const ops = [this.#put(path, entry, terms.format.write(sum))];
+    const data = terms.format.write(sum);
     // An expiry applies only if the same transaction wrote the entry, so a deadline that is kept is stored again.
     const kept = deadline === Number.POSITIVE_INFINITY ? undefined : `${deadline}`;
     const lifetime = isLive && terms.keepsExpiry ? kept : terms.expiry;
+    const err =
+      entry !== null && expiry === null && lifetime === undefined
+        ? this.#setData(entry, data)
+        : this.#writeAll(this.#put(path, entry, data), this.#expiryOf(name), expiry, lifetime);
+    return err === Err.ok ? before : { err };
+  }
+
+  #expiryOf(name: string): string {
+    return `${this.#home}/${EXPIRY_PREFIX}${name}`;
+  }
+
+  #setData(entry: PendingZnode, data: Octets): number {
+    return this.#takeRoom(sizeOf(entry.path)) ? this.#context.setData(entry, data) : Err.badArguments;
+  }
+
+  #writeAll(put: MultiOp, expiryPath: string, expiry: PendingZnode | null, lifetime: string | undefined): number {
+    const ops = [put];
     if (lifetime !== undefined) ops.push(this.#put(expiryPath, expiry, lifetime as Octets));
     else if (expiry !== null) ops.push({ op: Op.delete, path: expiryPath, version: -1 });
-    return this.#fits(ops, lifetime) ? { ops, before } : Err.badArguments;
+    let bytes = lifetime?.length ?? 0;
+    for (const { op, path } of ops) bytes += sizeOf(path) + (op === Op.create ? this.#aclBytes : 0);
+    return this.#takeRoom(bytes) ? this.#context.writeAll(ops) : Err.badArguments;
   }
 
   #mustGiveWay(name: string): boolean {
@@ -144,12 +161,11 @@ export class Increments {
     return { op: Op.create, path, data, acl: this.#context.sentinel.acl, flags: CreateFlag.persistent, ttl: 0 };
   }
 
-  #fits(ops: readonly MultiOp[], lifetime = ''): boolean {
-    let bytes = OVERHEAD + lifetime.length;
-    for (const { op, path } of ops) bytes += sizeOf(path) + (op === Op.create ? this.#aclBytes : 0);
+  /** `bytes` excludes the number itself. */
+  #takeRoom(bytes: number): boolean {
     const { room } = this.#context;
-    if (bytes > room.bytes) return false;
-    room.bytes -= bytes;
+    if (OVERHEAD + bytes > room.bytes) return false;
+    room.bytes -= OVERHEAD + bytes;
     return true;
   }
 }

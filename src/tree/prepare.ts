@@ -32,20 +32,20 @@ import { listOf } from './closed-paths.ts';
 import { GrowthLimit } from './growth-limit.ts';
 import { Increments } from './increments.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
-import { CONFIG_PATH, depthProblem, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
+import { CONFIG_PATH, depthProblem, inner, isSpecial, outer, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
 import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, PreparedTxn } from './prepared-txn.ts';
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
 import type { ProcedureRunner, Write } from './procedure-runner.ts';
 import { ProposedUsage, QUOTA_SLACK } from './proposed-usage.ts';
 import {
+  type Count,
   FIELDS,
   type SectionRefusal,
   type Sections,
   SKIPPED,
   sectionsOf,
   textOfVerdict,
-  type Verdict,
 } from './sections.ts';
 import {
   AVERSION,
@@ -323,14 +323,16 @@ export class Preparer {
 
   // ---- operations ----
 
-  #setData(record: SetDataRequest): TxnBody | null {
-    const { path, data } = record;
+  #setData({ path, data, version }: SetDataRequest): TxnBody | null {
     const change = this.#findValid(path, Perms.WRITE);
-    if (change === null) return null;
+    return change && this.#setDataOf(change, data, version);
+  }
+
+  #setDataOf(change: PendingZnode, data: Octets | null, expected: number): TxnBody | null {
     // Only quotas need the old data, which is rarely in the processor's cache.
     const more = this.#usage?.hasQuotas ? (data?.length ?? 0) - (change.data?.length ?? 0) : 0;
     if (this.#isOverQuota(change.path, data, more, 0)) return this.#fail(Err.quotaExceeded);
-    if (!this.#versionOk(change.words[VERSION], record.version)) return null;
+    if (!this.#versionOk(change.words[VERSION], expected)) return null;
     this.#limit?.dataSet(change, data);
     if (this.#isOverBudget()) return this.#fail(Err.quotaExceeded);
     this.#usage?.add(this.#zxid, change.path, more, 0);
@@ -339,7 +341,7 @@ export class Preparer {
     dataSet(change.words, 0, version, this.#zxid, this.#time);
     change.data = data;
     this.#out.redigest(change);
-    return new PreparedSetData(path, data, version);
+    return new PreparedSetData(outer(change.path), data, version);
   }
 
   /** `type` is the transaction's type: the request's operation, except within a multi. */
@@ -559,27 +561,35 @@ export class Preparer {
   }
 
   /** Prepares each increment like a section, and adds its writes to `txns`. */
-  #increments(marker: string, sentinel: CreateRequest, fields: readonly string[], txns: TxnBody[]): Verdict['counts'] {
-    const [out, pending, time, room] = [this.#out, this.#pending, this.#time, this.#room];
-    const mayRead = (znode: PendingZnode): boolean => this.#allowed(znode, Perms.READ);
-    const count = fields.length / FIELDS;
-    const increments = new Increments({ out, pending, marker, sentinel, count, time, room, mayRead });
-    const counts: Verdict['counts'][number][] = [];
-    for (let at = 0; at < fields.length; at += FIELDS) {
-      const computed = increments.compute(fields[at], fields[at + 1], fields[at + 2]);
-      const err = typeof computed === 'number' ? computed : this.#addAll(computed.ops, txns);
-      counts.push(typeof computed === 'number' || err !== Err.ok ? { err } : computed.before);
-    }
+  #increments(marker: string, sentinel: CreateRequest, fields: readonly string[], txns: TxnBody[]): Count[] {
+    const increments = new Increments({
+      out: this.#out,
+      pending: this.#pending,
+      marker,
+      sentinel,
+      count: fields.length / FIELDS,
+      time: this.#time,
+      room: this.#room,
+      mayRead: (znode) => this.#allowed(znode, Perms.READ),
+      // One operation changes nothing before it fails, so it needs no rollback.
+      setData: (znode, data) => {
+        if (!this.#allowed(znode, Perms.WRITE)) return Err.noAuth;
+        const txn = this.#setDataOf(znode, data, -1);
+        if (txn === null) return this.#err;
+        txns.push(txn);
+        return Err.ok;
+      },
+      writeAll: (ops) => {
+        const own = this.#parts(ops);
+        for (const txn of own) if (txn.type === Op.error) return txn.err;
+        for (const txn of own) txns.push(txn);
+        return Err.ok;
+      },
+    });
+    const counts: Count[] = [];
+    for (let at = 0; at < fields.length; at += FIELDS)
+      counts.push(increments.prepare(fields[at], fields[at + 1], fields[at + 2]));
     return counts;
-  }
-
-  /** Prepares all of the operations or none, and returns the error number. */
-  #addAll(ops: readonly MultiOp[], txns: TxnBody[]): number {
-    // One operation changes nothing before it fails, so it needs no rollback.
-    const own = ops.length > 1 ? this.#parts(ops) : [this.#prepareOp(ops[0]) ?? { type: Op.error, err: this.#err }];
-    for (const txn of own) if (txn.type === Op.error) return txn.err;
-    for (const txn of own) txns.push(txn);
-    return Err.ok;
   }
 
   /** Adds a verdict to the write of a marker. No limit can refuse it, because the other sections are already applied. */

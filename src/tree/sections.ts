@@ -43,10 +43,12 @@ export interface SectionRefusal {
   readonly err: number;
 }
 
+/** The value to which an increment has added, or the error with which it was refused. */
+export type Count = number | { readonly err: number };
+
 export interface Verdict {
   readonly refusals: readonly SectionRefusal[];
-  /** For each increment, the value to which it has added, or the error with which it was refused. */
-  readonly counts: readonly (number | { readonly err: number })[];
+  readonly counts: readonly Count[];
 }
 
 /** Each operation of a refused section is logged as this, which every server applies as nothing. */

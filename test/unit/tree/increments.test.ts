@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Err, Op } from '../../../src/base/model/codes.ts';
+import { Err, Op, Perms } from '../../../src/base/model/codes.ts';
 import { footprintOf } from '../../../src/tree/footprint.ts';
 import { manifestOf, textOfIncrements, verdictIn } from '../../../src/tree/sections.ts';
 import { check, create, Rig, set, text } from './support.ts';
@@ -82,6 +82,21 @@ it('refuses the increments whose creates would make the transaction too large', 
   expect([commit().counts.filter((count) => count === 0).length, rig.tree.getChildren('/m')!.length - 1]).toEqual([
     2, 2,
   ]);
+});
+
+it('refuses the increments of existing keys that would make the transaction too large', () => {
+  const { rig, propose, commit } = bed({ maxData: 20_000 });
+  const names = Array.from({ length: 100 }, (_, i) => `${i}`.padStart(34, 'k'));
+  for (const name of names) rig.run(create(`/m/${name}`, { data: text('7') }));
+  propose(names.flatMap((name) => [name, '1', 'decimal']));
+  expect(commit().counts).toEqual([...Array(48).fill(7), ...Array(52).fill({ err: Err.badArguments })]);
+});
+
+it.each(['decimal', 'decimal +5000'])('refuses a key that the sender may only read, with the terms %s', (terms) => {
+  const { rig, propose, commit } = bed();
+  rig.run(create('/m/a', { data: text('7'), acl: [{ perms: Perms.READ, scheme: 'world', id: 'anyone' }] }));
+  propose(['a', '1', terms, 'b', '1', '']);
+  expect([commit().counts, rig.tree.getData('/m/a')!.text()]).toEqual([[{ err: Err.noAuth }, 0], '7']);
 });
 
 it.each(['int', 'int +5000'])('a full tree refuses only a new key, with the terms %s', (terms) => {
