@@ -1,4 +1,4 @@
-import { keyOf, MAX_KEY_LENGTH, nameOf, turnOf } from '../../base/model/map-keys.ts';
+import { keyAt, MAX_KEY_LENGTH, nameOf, turnOf } from '../../base/model/map-keys.ts';
 import { DELETIONS_PREFIX, EXPIRY_PREFIX, MAP_INTERNALS, MARKER_PREFIX, TURNS } from '../../base/model/recipe-names.ts';
 import { hashOf } from '../../base/util/fnv-hash.ts';
 import { show } from '../../base/validation/values.ts';
@@ -63,13 +63,12 @@ export class MapLayout {
 
   /** The key, if `path` is an entry. */
   entryAt(path: string): string | undefined {
-    const at = this.#entries.length;
-    return path.length > at && !path.includes('/', at) ? keyOf(path.slice(at)) : undefined;
+    return keyAt(path, this.#entries.length);
   }
 
   /** The key, if `path` is the expiry of one. */
   expiryAt(path: string): string | undefined {
-    return path.startsWith(this.#expiries) ? keyOf(path.slice(this.#expiries.length)) : undefined;
+    return path.startsWith(this.#expiries) ? keyAt(path, this.#expiries.length) : undefined;
   }
 
   isCounter(path: string): boolean {
