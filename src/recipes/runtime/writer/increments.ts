@@ -28,6 +28,7 @@ class LeaderSupport {
   }
 
   get isLacking(): boolean {
+    if (this.#epoch === undefined) return false;
     return this.#epoch === this.#session.lastZxid.high && clockOf(this.#session).now() < this.#until;
   }
 
@@ -57,7 +58,9 @@ export class IncrementOf<Call extends WriteCall> implements Increment<Call> {
   /** Only the first call can create the key, so it decides the expiry unless a later one replaces that. */
   get decisive(): Addition {
     const { calls } = this;
-    return (calls.findLast(({ write }) => !write.addition!.keepsExpiry) ?? calls[0]).write.addition!;
+    let at = calls.length - 1;
+    while (at > 0 && calls[at].write.addition!.keepsExpiry) at--;
+    return calls[at].write.addition!;
   }
 
   computed(before: number): void {
