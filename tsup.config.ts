@@ -7,7 +7,7 @@ import { brotliCompress } from 'node:zlib';
 import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
 import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
 
-const TARGET = 'node20';
+const TARGET = 'node26';
 
 /**
  * Gives every declaration file the global names that not every project has: `Disposable` comes from a `lib`,
@@ -144,6 +144,10 @@ async function buildPage(): Promise<void> {
   embed('page', Object.fromEntries(names.map((name) => [name, readFileSync(`dist/page/${name}`, 'utf8')])));
 }
 
+/** The browser's version of node-forge requires no built-in, which would fail in a bundle that is an ES module. */
+const buildForge = (): Promise<BuildResult> =>
+  bundle({ entryPoints: ['src/io/tls/forge.cjs'], outfile: 'dist/forge.cjs', platform: 'browser', format: 'cjs' });
+
 /** Gives the worker script the built page, but no copy of itself. */
 const builtFiles: Plugin = {
   name: 'built files',
@@ -207,18 +211,18 @@ const BUILDS: Options[] = [
   // The replica thread's entry point sits next to the library that starts it, also from CJS.
   { ...library, entry: { ...PUBLISHED, worker: 'src/worker.ts', cli: 'src/cli.ts' }, format: ['esm'] },
   // `treeshake` lets Rollup write the CommonJS modules. tsup's own way replaces private fields and `??` by slower code.
-  // p-queue is published only as an ES module, which Node.js 20 cannot require.
-  { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true, noExternal: ['p-queue', 'p-timeout'] },
+  // The bundled packages are published only as ES modules, which Jest cannot require.
+  { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true, noExternal: ['p-queue', '@noble/hashes'] },
 ];
 
 export default defineConfig(({ dts, silent }) => {
   // The builds write there concurrently, so none of them may clean it.
   rmSync('dist', { recursive: true, force: true });
   cpSync('src/nodejs/package-files.cjs', 'dist/package-files.cjs');
-  cpSync('src/io/tls/forge.cjs', 'dist/forge.cjs');
   // The declarations take longest, in a thread of their own, so the library is built meanwhile.
   const others = Promise.all([
     buildPage().then(buildWorkerScript),
+    buildForge(),
     dts !== false && buildDeclarations(silent),
     // For an install from git, npm runs `npm install` in a clone, and packs the result without running `prepack`.
     process.env.npm_command === 'install' && buildApiReference(),

@@ -70,5 +70,5 @@ const [, , setup] = process.argv;
 if (setup === undefined) await parent();
 else {
   await instance(JSON.parse(setup) as Setup);
-  process.disconnect();
+  process.disconnect?.();
 }

@@ -29,7 +29,7 @@ const { session } = node;
 await session.create('/counter', '0').catch((error) => assert.equal(error.code, 'NODE_EXISTS'));
 
 // Compare-and-set: read, add one, and write with the version that was read. Retry on a conflict.
-for (let done = 0; done < increments; ) {
+for (let done = 0; done < increments;) {
   const before = await session.getData('/counter');
   try {
     await session.setData('/counter', String(Number(before.text()) + 1), { version: before.stat.version });

@@ -100,7 +100,7 @@ async function write(writer: number): Promise<void> {
 }
 
 const entryPoints = [fileURLToPath(new URL('./service.ts', import.meta.url))];
-await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile: bundle });
+await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node26', outfile: bundle });
 const originals = await Promise.all(Array.from({ length: 5 }, start));
 await healthy();
 say('five instances have formed one ensemble');

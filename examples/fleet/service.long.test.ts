@@ -19,7 +19,7 @@ async function startService(settings: NodeJS.ProcessEnv) {
   onTestFinished(() => rmSync(root, { recursive: true, force: true, maxRetries: 5 }));
   const outfile = join(root, 'service.mjs');
   const entryPoints = [fileURLToPath(new URL('./service.ts', import.meta.url))];
-  await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile });
+  await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node26', outfile });
   const env = { ...process.env, ...settings, DATA_DIR: join(root, 'data') };
   const instance = spawn(process.execPath, [outfile], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   onTestFinished(() => void instance.kill('SIGKILL'));

@@ -7,13 +7,7 @@ import type { ServerSpec } from './members.ts';
  * @internal
  */
 export type DiscoveredOptions =
-  | 'id'
-  | 'servers'
-  | 'configVersion'
-  | 'reconfigEnabled'
-  | 'standalone'
-  | 'standaloneEnabled'
-  | 'election';
+  'id' | 'servers' | 'configVersion' | 'reconfigEnabled' | 'standalone' | 'standaloneEnabled' | 'election';
 
 /**
  * Not part of the public API: use `JoinOptions`, which includes these options.

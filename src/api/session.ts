@@ -33,9 +33,7 @@ export type SessionState = 'connected' | 'suspended' | 'expired' | 'closed';
 
 /** Bytes, or the JSON form of a Uint8Array or a Buffer. */
 export type BytesInput =
-  | Uint8Array
-  | Readonly<Record<string, number>>
-  | { readonly type: 'Buffer'; readonly data: readonly number[] };
+  Uint8Array | Readonly<Record<string, number>> | { readonly type: 'Buffer'; readonly data: readonly number[] };
 
 /** The id and password of a session to resume, either as they are or after a JSON round trip. */
 export interface SavedSession {

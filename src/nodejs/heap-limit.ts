@@ -13,9 +13,9 @@ export interface HeapSources {
   readonly flags: string;
   /** The `resourceLimits` of a worker. Flags override them without changing these figures. */
   readonly worker?: { readonly maxOldGenerationSizeMb?: number; readonly maxYoungGenerationSizeMb?: number };
-  /** The major version of Node.js. */
-  readonly version: number;
 }
+
+const LARGEST_SEMI_SPACE = 64;
 
 /** The young generation consists of three semi-spaces, whose size is a power of two. */
 const youngGeneration = (semiSpace: number): number => 3 * 2 ** Math.ceil(Math.log2(Math.max(1, semiSpace)));
@@ -24,7 +24,7 @@ const youngGeneration = (semiSpace: number): number => 3 * 2 ** Math.ceil(Math.l
  * The limit of the old generation. A size that is stated somewhere counts only if the total confirms it, by leaving
  * exactly a young generation. If none does, the largest young generation that V8 might have chosen is subtracted.
  */
-export function oldGenerationLimit({ total, memory, flags, worker, version }: HeapSources): number {
+export function oldGenerationLimit({ total, memory, flags, worker }: HeapSources): number {
   const flag = (name: string): number | undefined => {
     const last = [...flags.replaceAll('_', '-').matchAll(new RegExp(`-${name}[= ]+"?([\\d.]+)`, 'g'))].at(-1);
     return Number(last?.[1]) || undefined;
@@ -36,11 +36,10 @@ export function oldGenerationLimit({ total, memory, flags, worker, version }: He
   const confirmed = [stated, worker?.maxOldGenerationSizeMb, byDefault].find((old) => old && isConfirmed(old));
   if (confirmed !== undefined) return confirmed;
 
-  const largest = version < 23 ? 16 : 64;
   const chosen =
     flag('max-heap-size') === undefined
-      ? (worker?.maxYoungGenerationSizeMb ?? 0) / 3 || Math.min(largest, memory / 64)
-      : Math.min(largest, total / 32);
+      ? (worker?.maxYoungGenerationSizeMb ?? 0) / 3 || Math.min(LARGEST_SEMI_SPACE, memory / 64)
+      : Math.min(LARGEST_SEMI_SPACE, total / 32);
   const rest = total - youngGeneration(flag('max-semi-space-size') ?? chosen);
   return Math.min(stated ?? total, Math.max(rest, total / 16));
 }

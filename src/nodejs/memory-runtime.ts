@@ -42,7 +42,7 @@ function anonymousBytes(): number {
 function heapLimit(): number {
   if (process.versions.bun !== undefined) return Number.POSITIVE_INFINITY;
   const [total, memory] = [getHeapStatistics().heap_size_limit / MIB, runtimeMemory() / MIB];
-  return MIB * oldGenerationLimit({ total, memory, flags: flags(), worker: resourceLimits, version: VERSION });
+  return MIB * oldGenerationLimit({ total, memory, flags: flags(), worker: resourceLimits });
 }
 
 /** Runs a full garbage collection in this thread, if the runtime allows that. */
@@ -81,7 +81,7 @@ function observeCollections(collected: () => void): () => void {
  * reset it too. V8 prints an error for a flag that it has dropped, so only the tested versions get it.
  */
 function capYoungGeneration(bytes: number, ms: number): void {
-  if (!Number.isFinite(bytes) || !IS_NODE_JS || !isMainThread || VERSION > 24) return;
+  if (!Number.isFinite(bytes) || !IS_NODE_JS || !isMainThread || VERSION > 26) return;
   const size = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0;
   if (2 * size <= bytes || /semi[-_]space/.test(flags())) return;
   setFlagsFromString('--semi-space-growth-factor=1');

@@ -1,4 +1,4 @@
-import { sha1 } from '@noble/hashes/legacy';
+import { sha1 } from '@noble/hashes/legacy.js';
 import { octetsFromBytes, octetsFromText, octetsToBytes } from '../base/util/bytes.ts';
 
 /* Ids of the scheme `digest` (docs/internals/protocol/access.md). */

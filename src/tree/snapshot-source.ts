@@ -47,7 +47,7 @@ export class TreeSnapshot implements SnapshotSource {
 
   next(limit: number): readonly ZnodeRecord[] {
     const out = this.#early.splice(0, limit);
-    for (let bytes = 0; out.length < limit && bytes < THRESHOLDS.snapshotSliceBytes; ) {
+    for (let bytes = 0; out.length < limit && bytes < THRESHOLDS.snapshotSliceBytes;) {
       const slot = this.table.step(this.#walk);
       if (slot === 0) break;
       const znode = recordOf(this.table, slot);

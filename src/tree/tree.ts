@@ -311,7 +311,7 @@ export class ZnodeTree {
     const skip = table.path(parent).length + 1;
     const walk = table.walk(parent);
     try {
-      for (table.step(walk); walk.slot !== 0; ) {
+      for (table.step(walk); walk.slot !== 0;) {
         const child = walk.slot;
         walk.slot = table.get(child, NEXT);
         yield [table.path(child).slice(skip), table.get(child, CHILDREN)];

@@ -5,17 +5,7 @@ import { answerCalls } from '../../examples/support/processes.ts';
 /* An application of the row `everyday`: an instance of a fleet, or a client of Redis. It loads only its side's libraries. */
 
 export type Operation =
-  | 'get'
-  | 'znode'
-  | 'set'
-  | 'expiring'
-  | 'hot'
-  | 'spread'
-  | 'hotSwap'
-  | 'spreadSwap'
-  | 'lock'
-  | 'job'
-  | 'order';
+  'get' | 'znode' | 'set' | 'expiring' | 'hot' | 'spread' | 'hotSwap' | 'spreadSwap' | 'lock' | 'job' | 'order';
 
 export interface Turn {
   readonly operation: Operation;

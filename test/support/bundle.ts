@@ -53,7 +53,7 @@ export async function bundle(program: URL): Promise<URL> {
     bundle: true,
     packages: 'external',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     write: false,
   });

@@ -276,15 +276,7 @@ export interface ErrorTxn {
  * @internal
  */
 export type TxnBody =
-  | CreateTxn
-  | DeleteTxn
-  | SetDataTxn
-  | SetAclTxn
-  | CheckTxn
-  | MultiTxn
-  | CreateSessionTxn
-  | CloseSessionTxn
-  | ErrorTxn;
+  CreateTxn | DeleteTxn | SetDataTxn | SetAclTxn | CheckTxn | MultiTxn | CreateSessionTxn | CloseSessionTxn | ErrorTxn;
 
 /** The 64-bit sum over all znodes after a transaction. */
 export interface TxnDigest {

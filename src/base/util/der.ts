@@ -13,7 +13,7 @@ export interface DerValue {
  */
 export function readDer(bytes: Uint8Array): DerValue[] {
   const values: DerValue[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const [start, length] = readLength(bytes, at + 1);
     const end = start + length;
     // A tag number of more than one byte occurs in no certificate.

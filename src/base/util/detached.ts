@@ -10,8 +10,8 @@ import { acrossCopies } from './across-copies.ts';
 const TYPE = 'ZabEnsemble';
 const MANUAL = { requireManualDestroy: true };
 
-/** The descriptions of the symbols under which a resource holds its context: up to Node.js 22, and from 24 on. */
-const CONTEXT_KEYS: readonly unknown[] = ['kResourceStore', 'context_frame'];
+/** The description of the symbol under which a resource holds its context. */
+const CONTEXT_KEY = 'context_frame';
 
 /**
  * A resource without a context. A framework can load this module during a request, and no API leaves all contexts, so
@@ -20,7 +20,7 @@ const CONTEXT_KEYS: readonly unknown[] = ['kResourceStore', 'context_frame'];
 function emptyResource(): AsyncResource {
   const resource = new AsyncResource(TYPE, MANUAL);
   for (const key of Object.getOwnPropertySymbols(resource))
-    if (CONTEXT_KEYS.includes(key.description)) Reflect.set(resource, key, undefined);
+    if (key.description === CONTEXT_KEY) Reflect.set(resource, key, undefined);
   // Mark the resource as destroyed, so that a test runner does not report it as an open handle. It stays usable.
   resource.emitDestroy();
   return resource;

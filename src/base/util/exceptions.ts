@@ -53,7 +53,7 @@ function detailsOf(error: unknown): string[] {
 /** An error, followed by the chain of its causes. */
 export function withCauses(error: unknown): unknown[] {
   const chain: unknown[] = [];
-  for (let next = error; next !== undefined && chain.length <= MAX_CAUSES; ) {
+  for (let next = error; next !== undefined && chain.length <= MAX_CAUSES;) {
     chain.push(next);
     next = orUndefined(() => Object(next).cause ?? Object(next).errors?.[0]);
   }

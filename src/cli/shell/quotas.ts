@@ -84,7 +84,7 @@ async function writeLimits(session: Calls, path: string, change: Partial<Limits>
 
 /** A znode can be under one quota only. */
 async function refuseOverlap(session: Calls, path: string): Promise<void> {
-  for (let above = path; above.lastIndexOf('/') > 0; ) {
+  for (let above = path; above.lastIndexOf('/') > 0;) {
     above = above.slice(0, above.lastIndexOf('/'));
     if ((await quotaOf(session, above)) !== undefined)
       throw new UsageError(`${path} has a parent ${above} which has a quota`);

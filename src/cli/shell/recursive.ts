@@ -86,7 +86,7 @@ export async function deleteAll(session: Calls, root: string, batchSize: number,
   let deleted = 0;
   for (;;) {
     const paths = [root, ...children];
-    for (let next = 1; next < paths.length; ) {
+    for (let next = 1; next < paths.length;) {
       const parents = paths.slice(next, next + WINDOW);
       next += parents.length;
       for (const path of (await settle(parents.map((one) => remainingChildren(session, one)))).flat()) paths.push(path);
@@ -107,7 +107,7 @@ export async function deleteAll(session: Calls, root: string, batchSize: number,
 
 function takeBatch(paths: string[], size: number): string[] {
   const batch: string[] = [];
-  for (let bytes = 0; paths.length > 0 && batch.length < size && bytes < MAX_BATCH_BYTES; ) {
+  for (let bytes = 0; paths.length > 0 && batch.length < size && bytes < MAX_BATCH_BYTES;) {
     batch.push(paths.pop()!);
     bytes += Buffer.byteLength(batch.at(-1)!) + 32;
   }

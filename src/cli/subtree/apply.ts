@@ -37,7 +37,7 @@ export async function applyChanges(
     }
     for (const batch of batchesOf(operationsOf(changes, working)))
       await step(batch.length, () => commit(session, batch));
-    for (const pending = [...working]; pending.length > 0; ) {
+    for (const pending = [...working]; pending.length > 0;) {
       const batch = pending.splice(-IN_FLIGHT);
       await step(batch.length, () => Promise.all(batch.map(([path, { after }]) => session.setAcl(path, after))));
     }

@@ -73,7 +73,7 @@ export class Ensemble {
   async walk(root: string, { includes, onProgress }: WalkOptions): Promise<StoredZnode[]> {
     const znodes: StoredZnode[] = [];
     const paths = [root];
-    for (let next = 0; next < paths.length; ) {
+    for (let next = 0; next < paths.length;) {
       const batch = paths.slice(next, next + IN_FLIGHT);
       next += batch.length;
       for (const found of await Promise.all(batch.map((path) => this.#read(path)))) {

@@ -163,7 +163,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
 
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    for (let pause = this.#min; !signal.aborted; ) {
+    for (let pause = this.#min; !signal.aborted;) {
       const began = this.#clock.now();
       try {
         const session = await this.#openUnless(signal);

@@ -119,7 +119,7 @@ export async function deleteTree(
 async function subtree(session: Session, top: string, signal: AbortSignal | undefined): Promise<string[]> {
   if (!(await exists(session, top, signal))) return [];
   const paths = [top];
-  for (let next = 0; next < paths.length; ) {
+  for (let next = 0; next < paths.length;) {
     const parents = paths.slice(next, next + MAX_CONCURRENT_LISTINGS);
     next += parents.length;
     const lists = await Promise.all(parents.map((parent) => childrenOf(session, parent, signal)));
@@ -147,7 +147,7 @@ async function childrenOf(session: Session, path: string, signal: AbortSignal | 
 function takeBatch(paths: string[], maxBytes: number): MultiOperation[] {
   const batch: MultiOperation[] = [];
   // Reserves half of the size for a chroot prefix on each path.
-  for (let remainingBytes = maxBytes / 2; paths.length > 0 && batch.length < MAX_BATCH_SIZE; ) {
+  for (let remainingBytes = maxBytes / 2; paths.length > 0 && batch.length < MAX_BATCH_SIZE;) {
     const path = paths[paths.length - 1];
     remainingBytes -= 3 * path.length + 32;
     if (remainingBytes < 0 && batch.length > 0) break;

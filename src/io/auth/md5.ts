@@ -1,5 +1,5 @@
-import { md5 as md5Of } from '@noble/hashes/legacy';
-import { bytesToHex } from '@noble/hashes/utils';
+import { md5 as md5Of } from '@noble/hashes/legacy.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
 import { type Octets, octetsFromBytes, octetsToBytes } from '../../base/util/bytes.ts';
 
 /** MD5: 16 bytes. Only for SASL's DIGEST-MD5, which fixed the algorithm; not for anything new. */

@@ -245,7 +245,7 @@ export function* makeDurable(disk: Disk, end: LogPosition): Steps<void> {
   const open = yield* disk.open(end.file.path, 'modify');
   try {
     const bytes = allocBytes(Math.min(THRESHOLDS.fileReadBytes, end.offset));
-    for (let at = Math.max(0, end.offset - MAX_TORN_BYTES); at < end.offset; ) {
+    for (let at = Math.max(0, end.offset - MAX_TORN_BYTES); at < end.offset;) {
       const count = yield* open.read(bytes, 0, Math.min(bytes.length, end.offset - at), at);
       if (count === 0) break;
       yield* open.write(bytes, count, at);

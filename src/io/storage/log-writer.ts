@@ -332,7 +332,7 @@ export class LogWriter implements Log {
 
   /** Each piece is durable before the next is written, so a crash tears at most one of them. */
   *#writePieces(file: DiskFile, bytes: Uint8Array): Steps<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       // Pieces end at a sector boundary: a reader treats a partly lost sector as corruption.
       const end = Math.ceil((this.#position + at + THRESHOLDS.logWriteBytes) / SECTOR) * SECTOR;
       const piece = bytes.subarray(at, end - this.#position);

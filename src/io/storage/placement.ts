@@ -349,7 +349,7 @@ export function* copyFile(disk: Disk, path: string, directory: string): Steps<vo
     try {
       const size = yield* disk.size(path);
       const bytes = allocBytes(THRESHOLDS.fileReadBytes);
-      for (let at = 0; at < size; ) {
+      for (let at = 0; at < size;) {
         const count = yield* source.read(bytes, 0, Math.min(bytes.length, size - at), at);
         if (count === 0) break;
         if (!isZero(bytes, count)) yield* target.write(bytes, count, at);

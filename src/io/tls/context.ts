@@ -1,4 +1,4 @@
-import { constants, getFips } from 'node:crypto';
+import { constants } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { ZabError } from '../../base/model/errors.ts';
 import { normalizePem, pemBlocks } from '../../base/util/pem.ts';
@@ -6,17 +6,9 @@ import type { Renewable, TlsOptions } from '../../seams/tls.ts';
 import { readPkcs12Key } from './pkcs12.ts';
 import { Trust } from './trust.ts';
 
-/**
- * If OpenSSL 3.0 also offers its finite-field groups, a handshake costs both sides four times as much. Later versions
- * have better defaults.
- */
-export const GROUPS =
-  /^3\.0\./.test(process.versions.openssl) && getFips() === 0 ? 'X25519:prime256v1:secp384r1:secp521r1' : 'auto';
-
 /** The options for Node.js, with defaults applied. Throws if `pfx` or `ca` is invalid. */
 export const contextOptions = (options: TlsOptions, trust: Trust = new Trust(options)): SecureContextOptions =>
   ({
-    ecdhCurve: GROUPS,
     ...options,
     ...ownKey(options),
     // Withhold `pfx` from Node.js, which would trust the CAs in it.

@@ -1,6 +1,6 @@
 /*
- * This file is CommonJS because `require` loads a module on demand in a way that bundlers follow. The other modules of
- * node-forge require built-ins, which fails in a bundle that is an ES module.
+ * This file is CommonJS because `require` loads a module on demand in a way that bundlers follow. It names only the
+ * modules of node-forge that PKCS12 stores need, because the build puts them into the package.
  */
 
 exports.forge = () => {

@@ -34,7 +34,7 @@ export function readPkcs12Key(bytes: Uint8Array, password: string): { key: strin
   const key = createPrivateKey({ key: info, format: 'der', type: 'pkcs8' });
   const certificates = certificatesIn(bags);
   const chain: X509Certificate[] = [];
-  for (let next = certificates.find((certificate) => certificate.checkPrivateKey(key)); next !== undefined; ) {
+  for (let next = certificates.find((certificate) => certificate.checkPrivateKey(key)); next !== undefined;) {
     const last: X509Certificate = next;
     chain.push(last);
     const unused = certificates.filter((certificate) => !chain.some(({ raw }) => raw.equals(certificate.raw)));

@@ -1,6 +1,5 @@
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import { derAt } from '../../base/util/der.ts';
-import { GROUPS } from './context.ts';
 import { NAME_SUFFIX, type SecretKey } from './secret-key.ts';
 
 export const IS_BUN = process.versions.bun !== undefined;
@@ -14,7 +13,6 @@ export const secretOptions = ({ key, cert }: SecretKey): SecureContextOptions =>
   cert,
   ca: cert,
   minVersion: 'TLSv1.3',
-  ...(GROUPS !== 'auto' && { ecdhCurve: GROUPS }),
 });
 
 /**

@@ -26,9 +26,9 @@ const ENCODED_PURPOSES: readonly (readonly [Purpose, string])[] = [
  * each certificate in `ca` is a trust anchor, and nothing else is.
  *
  * OpenSSL verifies the chains, but by default it accepts only a root as the anchor, and tries only
- * one root per subject. `allowPartialTrustChain` is missing in Node.js 22.2 to 22.8. So an intermediate
- * CA gets OpenSSL's explicit trust settings, and `verify` handles the chains that OpenSSL cannot
- * build: a pinned certificate, and one issued by a root that shares its subject with another.
+ * one root per subject. So an intermediate CA gets OpenSSL's explicit trust settings, and `verify`
+ * handles the chains that OpenSSL cannot build: a pinned certificate, and one issued by a root that
+ * shares its subject with another.
  */
 export class Trust {
   /** The `ca` option for Node.js. Undefined means the public CAs. */

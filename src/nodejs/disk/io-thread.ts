@@ -99,7 +99,7 @@ class IoThread {
     this.#worker = new Worker(PROGRAM, { eval: true, name, execArgv: [], env: {} });
     // Node.js delivers messages for as long as new ones arrive, so a chain of calls would starve timers and sockets.
     this.#worker.on('message', (reply: Reply) => setImmediate(() => this.#replied(reply)));
-    this.#worker.on('error', (error) => this.#ended(error.message));
+    this.#worker.on('error', (error: Error) => this.#ended(error.message));
     this.#worker.on('exit', (code) => this.#ended(`exit code ${code}`));
     this.#worker.unref();
   }

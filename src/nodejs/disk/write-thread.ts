@@ -123,7 +123,7 @@ export class WriteThread {
         if (message !== 'ready') this.#failed(message);
         else if (this.#state === 'starting') this.#state = 'ready';
       });
-      worker.on('error', (error) => this.#exited(error.message));
+      worker.on('error', (error: Error) => this.#exited(error.message));
       worker.on('exit', (code) => this.#exited(`exit code ${code}`));
       worker.unref();
       this.#thread = { worker, memory };

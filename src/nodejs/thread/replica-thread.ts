@@ -55,7 +55,7 @@ class WorkerLink implements ReplicaLink {
       if (typeof message?.kind === 'string') received(message);
     });
     worker.on('messageerror', (error) => died(threadExitError(error.message, error)));
-    worker.on('error', (error) => died(threadExitError(error.message, error)));
+    worker.on('error', (error: Error) => died(threadExitError(error.message, error)));
     worker.on('exit', (code) => died(threadExitError(`exit code ${code}`)));
   }
 

@@ -2,14 +2,7 @@
 
 /** Why an instance is unhealthy. */
 export type Problem =
-  | 'down'
-  | 'synchronising'
-  | 'hung disk'
-  | 'lagging'
-  | 'flapping'
-  | 'cut off'
-  | 'shutting down'
-  | 'short of space';
+  'down' | 'synchronising' | 'hung disk' | 'lagging' | 'flapping' | 'cut off' | 'shutting down' | 'short of space';
 
 export interface InstanceDiagnosis {
   readonly id: number;

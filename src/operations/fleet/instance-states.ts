@@ -12,14 +12,7 @@ import { Lifecycle, type Transitions } from '../../base/util/lifecycle.ts';
  * - `closed`: the start has failed or the node has ended, so the directory and the port are released.
  */
 type InstanceStage =
-  | 'claiming'
-  | 'verifying'
-  | 'searching'
-  | 'restoring'
-  | 'joining'
-  | 'abandoning'
-  | 'serving'
-  | 'closed';
+  'claiming' | 'verifying' | 'searching' | 'restoring' | 'joining' | 'abandoning' | 'serving' | 'closed';
 
 const TRANSITIONS: Transitions<InstanceStage> = {
   claiming: ['verifying', 'searching', 'closed'],

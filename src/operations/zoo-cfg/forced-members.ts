@@ -1,4 +1,4 @@
-import { sha1 } from '@noble/hashes/legacy';
+import { sha1 } from '@noble/hashes/legacy.js';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { formatZxid, longOf, maxZxid, nextZxid } from '../../base/model/zxid.ts';
 import { toHex } from '../../base/util/bytes.ts';
@@ -137,7 +137,7 @@ function successorOf(found: Recovered, survivors: readonly { readonly id: number
   const ids = survivors.map(({ id }) => id).sort((a, b) => a - b);
   if (former === undefined) return undefined;
   const forced = pendingForce(found) ?? { from: former.id, epoch: found.currentEpoch };
-  return { id: toHex(sha1(`${forced.from} ${ids.join()}`).subarray(0, 8)), forced };
+  return { id: toHex(sha1(Buffer.from(`${forced.from} ${ids.join()}`)).subarray(0, 8)), forced };
 }
 
 const linesOf = (text: string): string => text.replaceAll(/^/gm, '  ');

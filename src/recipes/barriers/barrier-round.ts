@@ -71,7 +71,7 @@ export class BarrierRound {
 
   /** Waits for `size` members, and resolves to the zxid that started this member's round. */
   async opening({ path, czxid }: OwnZnode, size: number, signal: AbortSignal): Promise<Long> {
-    for (let isOpen = false, hasTried = false; ; ) {
+    for (let isOpen = false, hasTried = false; ;) {
       // Read the parent first: a round that starts after this read changes its version.
       const parent = await statAt(this.#session, this.#parent, signal);
       if (parent === null) throw new DeletedError(path);

@@ -125,7 +125,6 @@ export abstract class Acquirable<H extends Held = Hold> {
       cause = latest;
     };
     const tie = new Tie(this.source, options, this.#subject.path);
-    // The spread comes last, because Node.js 20 takes microseconds to add properties after a leading one.
     const wait = new Wait({ cause: () => cause?.(), usage: ACQUIRING, ...this.#subject }, options);
     const stops = tie.watchWait(wait);
     const enter = (): Promise<H | undefined> => this.#enter(wait.signal, isBlocking, report);

@@ -66,7 +66,7 @@ export class Election {
     const { signal, timeout, fence } = checkOptions(LEAD, options, this.#path);
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     const tied = fenceOf(fence, this.#path) && { fence };
-    for (let limit = timeout; ; ) {
+    for (let limit = timeout; ;) {
       const hold = await this.#lead.acquire({ signal, timeout: limit, ...tied });
       const { token, lost } = hold;
       const end = anySignal([hold.signal, signal]);

@@ -38,7 +38,7 @@ export class LeaderObserver {
   }
 
   async *states({ signal, timeout }: WaitOptions): AsyncGenerator<Leadership, void> {
-    for (let last: Leadership | undefined; ; ) {
+    for (let last: Leadership | undefined; ;) {
       last = await this.#nextUnlessEnded(last, { signal, timeout: last ? undefined : timeout });
       if (last === undefined) return;
       yield last;

@@ -64,7 +64,7 @@ export class LeasePool {
 
   /** Resolves when a lease is free, or when none is. */
   async when(wanted: 'free' | 'full', session: Session, signal: AbortSignal): Promise<void> {
-    for (let last: readonly string[] | undefined; ; ) {
+    for (let last: readonly string[] | undefined; ;) {
       const names = await childrenWhen(session, this.#parent, (now) => now !== last, signal);
       if ((await this.#hasFreeLease(session, names, signal)) === (wanted === 'free')) return;
       last = names ?? undefined;

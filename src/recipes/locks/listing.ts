@@ -47,7 +47,7 @@ export class Selection {
     const links = this.#links;
     let kept = index;
     while (kept >= 0 && links[kept] !== kept) kept = links[kept];
-    for (let at = index; at > kept; ) {
+    for (let at = index; at > kept;) {
       const next = links[at];
       links[at] = kept;
       at = next;

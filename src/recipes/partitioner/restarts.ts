@@ -16,7 +16,7 @@ const HEALTHY = 60_000;
  */
 export function restarting(work: Work, source: object, path: string, clock: Clock): Work {
   return async (item, term) => {
-    for (let failures = 0; !term.signal.aborted; ) {
+    for (let failures = 0; !term.signal.aborted;) {
       const [began, fence] = [clock.now(), fenceOfCall(term)];
       const [ending, loss] = [new LightSignal(), new LightSignal()];
       const ties = [anySignal([term.signal], ending), anySignal([term.lost], loss)];

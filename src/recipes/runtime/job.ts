@@ -65,8 +65,7 @@ export async function runJob<T>({ session, fence, limit, gaveUp, payer }: JobTer
     } finally {
       wasLost = fence.isLost();
       owner.check = undefined;
-      // Up to Node.js 22, where it has this property, an enabled storage slows down every promise of the process.
-      if (--jobs.running === 0 && 'kResourceStore' in storage) storage.disable();
+      jobs.running--;
     }
   };
   try {

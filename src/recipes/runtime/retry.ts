@@ -73,7 +73,7 @@ async function repeat<T>(
   call: () => Promise<T>,
   isIdempotent: boolean,
 ): Promise<T> {
-  for (let refusals = 0; ; ) {
+  for (let refusals = 0; ;) {
     await connected(session, signal);
     try {
       // An application that keeps its session at the limit would otherwise starve every release and renewal.

@@ -31,8 +31,7 @@ export interface AttemptTerms {
 
 /** How a call of the job ended. */
 export type Ending =
-  | { readonly status: 'done' }
-  | { readonly status: 'failed' | 'interrupted'; readonly error: unknown };
+  { readonly status: 'done' } | { readonly status: 'failed' | 'interrupted'; readonly error: unknown };
 
 /** The term as its jobs see it. A shutdown aborts the term itself at once, and this one only at its timeout. */
 export function termOfJobs({ path, signal }: AttemptTerms, session: Session, term: Term): Term {

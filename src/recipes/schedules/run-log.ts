@@ -60,7 +60,7 @@ export class RunLog {
   /** The current state for a reader. An attempt whose process is gone is shown as the next runner will record it. */
   async view(signal: AbortSignal): Promise<LogReading> {
     await synced(this.#session, this.#historyPath, signal);
-    for (let found = await this.read(signal); ; ) {
+    for (let found = await this.read(signal); ;) {
       const { history, historyVersion } = found;
       if (history.open?.status !== 'running' || !(await this.isAbandoned(history.open, signal))) return found;
       // The process might have recorded a result before it left.

@@ -42,7 +42,7 @@ export class FileContent {
   /** Returns the number of bytes read. */
   read(into: Uint8Array, at: number, length: number, position: number): number {
     const count = Math.max(0, Math.min(length, this.size - position));
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const from = (position + done) % PAGE;
       const part = Math.min(PAGE - from, count - done);
       const page = this.#pages.get(Math.floor((position + done) / PAGE));
@@ -54,7 +54,7 @@ export class FileContent {
   }
 
   write(bytes: Uint8Array, position: number): void {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const from = (position + done) % PAGE;
       const part = Math.min(PAGE - from, bytes.length - done);
       this.#writable(Math.floor((position + done) / PAGE)).set(bytes.subarray(done, done + part), from);

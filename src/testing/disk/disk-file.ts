@@ -84,7 +84,7 @@ export class DiskFile {
         continue;
       }
       const { bytes, position } = change;
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const end = Math.min(bytes.length, at + SECTOR - ((position + at) % SECTOR));
         if (keep()) this.durable.write(bytes.subarray(at, end), position + at);
         at = end;

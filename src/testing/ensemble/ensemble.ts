@@ -244,7 +244,7 @@ export class MemoryEnsemble implements TestEnsemble {
   async #autopilotRests(quorum: readonly Member[], hasChanged: () => boolean): Promise<boolean> {
     if (this.#parts.fleet === undefined || quorum.length === 0 || this.#isUnchanged) return true;
     const ids = quorum.map(({ id }) => id);
-    for (let answer = quorum[0].inquire(); !hasChanged(); ) {
+    for (let answer = quorum[0].inquire(); !hasChanged();) {
       const health = answer();
       if (health === undefined) await new Promise<void>((resolve) => setTimeout(resolve, POLL_PERIOD));
       else if (isAtRest(health, ids)) return true;

@@ -33,7 +33,7 @@ export async function finale(sim: Simulator, within = 60 * sim.tickTime): Promis
   const late = (): Violation =>
     new Violation('Liveness', `no agreement ${Math.round(sim.now - began)} ms after the last fault: ${sim.states()}`);
   let isStill = false;
-  for (let keepsUp = false; !isStill && !keepsUp; ) {
+  for (let keepsUp = false; !isStill && !keepsUp;) {
     const left = began + within - sim.now;
     if (left <= 0 || !(await inTime(() => serving(sim), left))) throw late();
     const goal = sim.treeOf(sim.leader!).lastZxid;

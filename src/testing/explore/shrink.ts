@@ -59,9 +59,9 @@ export class Shrinker {
   }
 
   async #remove(): Promise<void> {
-    for (let size = Math.ceil(this.#least.faults.length / 2); size > 0; ) {
+    for (let size = Math.ceil(this.#least.faults.length / 2); size > 0;) {
       const before = this.#least.faults.length;
-      for (let from = 0; from < this.#least.faults.length; ) {
+      for (let from = 0; from < this.#least.faults.length;) {
         const { faults } = this.#least;
         if (!(await this.#fails([...faults.slice(0, from), ...faults.slice(from + size)]))) from += size;
       }
@@ -72,7 +72,7 @@ export class Shrinker {
   }
 
   async #shorten(): Promise<void> {
-    for (let i = 0; i < this.#least.faults.length; ) {
+    for (let i = 0; i < this.#least.faults.length;) {
       const { faults } = this.#least;
       const ms = Math.floor(faults[i].ms / 2);
       if (ms === 0 || !(await this.#fails(faults.map((fault, k) => (k === i ? { ...fault, ms } : fault))))) i++;

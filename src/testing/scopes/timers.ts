@@ -3,7 +3,7 @@ import type { Clock, TimerHandle } from '../../seams/clock.ts';
 /*
  * A timer is taken over when Node.js creates it, rather than by replacing `setTimeout`. That also covers
  * `timers/promises`, `AbortSignal.timeout` and references that a library took when it was loaded. The caller gets a
- * real `Timeout`, which any `clearTimeout` accepts. The fields with an underscore are the same in Node.js 20 to 26.
+ * real `Timeout`, which any `clearTimeout` accepts. The fields with an underscore are those of Node.js 26.
  */
 
 /** A `Timeout` of Node.js that is not yet in its timer list. */

@@ -26,14 +26,7 @@ import { SyncBacklog, sizeOf } from './sync-backlog.ts';
  * A learner of another ensemble or history is `refused` before its synchronisation.
  */
 export type LearnerPhase =
-  | 'connected'
-  | 'known'
-  | 'epochAcked'
-  | 'syncing'
-  | 'newLeaderSent'
-  | 'newLeaderAcked'
-  | 'active'
-  | 'refused';
+  'connected' | 'known' | 'epochAcked' | 'syncing' | 'newLeaderSent' | 'newLeaderAcked' | 'active' | 'refused';
 
 /** COMMIT, INFORM, or their reconfiguration variants. */
 export type CommitMessage = ZxidMessage | EntryMessage | CommitAndActivateMessage | InformAndActivateMessage;

@@ -50,7 +50,7 @@ export class SyncBacklog {
   /** Sends roughly `bytes`, if released. Returns true once the backlog is empty. */
   send(bytes: number): boolean {
     if (this.#first === null) return false;
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       const { value } = this.#first.next();
       this.awaitsLog = value === null;
       if (value === null) return false;

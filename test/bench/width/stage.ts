@@ -105,7 +105,7 @@ export class Stage {
   async repeat(count: number, call: (turn: number) => unknown): Promise<number> {
     await call(0);
     const times: number[] = [];
-    for (let turn = 1; times.length < PASSES; ) {
+    for (let turn = 1; times.length < PASSES;) {
       const [begin, first] = [cpuTime(), turn];
       do await call(turn++);
       while (cpuTime() - begin < 1000 * this.#plan.pass);

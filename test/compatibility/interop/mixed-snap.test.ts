@@ -57,7 +57,7 @@ async function contents(member: Member): Promise<Map<string, string>> {
   await using session = await open(member, { auth: [{ scheme: 'digest', credential: SUPER }], maxReplyBytes: 1 << 26 });
   await session.sync();
   const seen = new Map<string, string>();
-  for (let level = ['/']; level.length > 0; ) {
+  for (let level = ['/']; level.length > 0;) {
     const next: string[] = [];
     for (let k = 0; k < level.length; k += 500) {
       const part = level.slice(k, k + 500);

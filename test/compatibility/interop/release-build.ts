@@ -24,7 +24,7 @@ export async function buildRelease<Exports = typeof import('zab-ensemble')>(
     entry: [join(dir, 'index.ts')],
     outDir: join(dir, 'dist'),
     format: 'cjs',
-    target: 'node20',
+    target: 'node26',
     shims: true,
     noExternal: [/^p-/],
     silent: true,

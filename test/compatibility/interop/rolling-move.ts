@@ -124,7 +124,7 @@ class RollingMove {
     let tree = await this.#compare();
     for (const kind of ['ours', 'apache'] as const) {
       await this.#progress(monotonicNow());
-      for (let left = [...this.#seats]; left.length > 0; ) {
+      for (let left = [...this.#seats]; left.length > 0;) {
         const leader = await this.#settled();
         const seat = this.#next(left, leader);
         left = left.filter((other) => other !== seat);

@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from 'vitest';
 import webpack, { type Configuration, type Stats } from 'webpack';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { NODE, root, run, runtimePackages } from './project.ts';
+import { root, run, runtimePackages } from './project.ts';
 
 /* The built package inside an application's single-file bundle. Needs `npm run build` first. */
 
@@ -30,7 +30,7 @@ const emptyDirectory = (): string => temporaryDirectory('out', { parent: folder 
 /** Runs the application in this file, and checks what it reports. */
 async function runApp(file: string): Promise<Report> {
   const input = JSON.stringify({ ports: await freePorts(4), stores: join(root, 'test/compatibility/vectors/stores') });
-  const report = JSON.parse(run(emptyDirectory(), NODE, file, input));
+  const report = JSON.parse(run(emptyDirectory(), process.execPath, file, input));
   expect(report).toMatchObject({
     inProcess: { count: 1, refusal: 'NO_NODE', page },
     inThread: { count: 2, refusal: 'NO_NODE', page },

@@ -5,7 +5,7 @@ import { beforeAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { seedCount } from '../../support/thorough.ts';
-import { install, NODE, root, run, runFirstExample } from './project.ts';
+import { install, root, run, runFirstExample } from './project.ts';
 
 /*
  * What a user gets: the packed tarball, installed by npm in an empty project. `npm run pack:check` first builds the
@@ -21,7 +21,7 @@ let tarball = '';
 let installed = '';
 let printed = '';
 
-const node = (...command: string[]): string => run(project, NODE, ...command);
+const node = (...command: string[]): string => run(project, process.execPath, ...command);
 const tool = (name: string, ...args: string[]): string =>
   run(project, join(root, 'node_modules', '.bin', name), ...args);
 
@@ -372,7 +372,8 @@ function directoryWith(name: string, contents: Readonly<Record<string, string>>)
 test('the first test of the testing guide runs under node:test, as an ES module and as CommonJS', () => {
   const code = firstTest("import { test } from 'node:test';\n");
   const directory = directoryWith('node-test', { 'first.mjs': code, 'first.cjs': withRequire(code) });
-  for (const file of ['first.mjs', 'first.cjs']) expect(run(directory, NODE, file)).toMatch(/ pass 1\n. fail 0\n/);
+  for (const file of ['first.mjs', 'first.cjs'])
+    expect(run(directory, process.execPath, file)).toMatch(/ pass 1\n. fail 0\n/);
 });
 
 test('the mock timers of node:test can be enabled before the package is loaded', () => {
@@ -381,7 +382,8 @@ test('the mock timers of node:test can be enabled before the package is loaded',
     'mocked.mjs': underFakeTimers(enable + IMPORTS),
     'mocked.cjs': underFakeTimers(withRequire(enable) + REQUIRES),
   });
-  for (const file of ['mocked.mjs', 'mocked.cjs']) expect(run(directory, NODE, file)).toMatch(/ pass 1\n. fail 0\n/);
+  for (const file of ['mocked.mjs', 'mocked.cjs'])
+    expect(run(directory, process.execPath, file)).toMatch(/ pass 1\n. fail 0\n/);
 });
 
 /** Jest gives a test its own globals and a copy of `process`. */

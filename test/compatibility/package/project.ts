@@ -6,9 +6,6 @@ import { runChildSync } from '../../support/children.ts';
 /** The repository. */
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** The Node.js that runs the programs under test. `npm run test:node -- VERSION --package` sets another one. */
-export const NODE: string = process.env.TESTED_NODE ?? process.execPath;
-
 /** Runs a command to its end and returns what it printed; an error when it fails. */
 export function run(cwd: string, command: string, ...args: string[]): string {
   // Settings of the `npm run` above are not those of a user.
@@ -43,7 +40,7 @@ export async function runFirstExample(folder: string, installed: string): Promis
   const [, example] =
     readFileSync(join(installed, 'docs/getting-started/first-server.md'), 'utf8').match(/^```ts\n(.*?)^```$/ms) ?? [];
   writeFileSync(join(folder, 'example.js'), example);
-  return run(folder, NODE, 'example.js');
+  return run(folder, process.execPath, 'example.js');
 }
 
 /** The packages that npm installs with this one. */

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { blocksOf, HAS_TOOLS, Project } from '../../system/manual/project.ts';
-import { NODE, root } from '../package/project.ts';
+import { root } from '../package/project.ts';
 import { PREVIOUS } from './releases.ts';
 import { TUTORIAL_PAGES } from './tutorial.ts';
 
@@ -16,7 +16,7 @@ function newProject(pages: readonly string[] = TUTORIAL_PAGES): Promise<Project>
   const directory = temporaryDirectory('tutorial');
   mkdirSync(join(directory, 'node_modules'));
   symlinkSync(root, join(directory, 'node_modules', 'zab-ensemble'));
-  return Project.of(directory, pages.map(fileOf), { node: NODE, command: join(root, 'dist/cli.js') });
+  return Project.of(directory, pages.map(fileOf), { node: process.execPath, command: join(root, 'dist/cli.js') });
 }
 
 describe.runIf(HAS_TOOLS)(`the tutorial of ${PREVIOUS.version}`, () => {

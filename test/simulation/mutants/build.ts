@@ -69,7 +69,7 @@ export async function buildWith(
     entry: { worker: entry },
     outDir,
     format: ['esm'],
-    target: 'node20',
+    target: 'node26',
     platform: 'node',
     config: false,
     silent: true,

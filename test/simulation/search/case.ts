@@ -93,7 +93,7 @@ async function play(sim: Simulator, { situation, faults }: Case, steps: Step[]):
   if (count.begun < faults.length) throw new RangeError(`the run has only ${steps.length} steps`);
 
   // A fault can still be unnoticed, such as a broken connection or a failed background write, and then costs one write.
-  for (let failed = 0; !(await succeeds(sim, sim.openSession(sim.leader!), patience)); ) {
+  for (let failed = 0; !(await succeeds(sim, sim.openSession(sim.leader!), patience));) {
     if (++failed > faults.length) throw new Violation('Liveness', `writes keep failing: ${sim.states()}`);
     await recovery();
   }

@@ -66,7 +66,7 @@ export const every =
 export const rounds =
   (round: (sim: Simulator, chance: Chance, leader: number, others: number[]) => Promise<void>) =>
   async (sim: Simulator, chance: Chance, { duration }: RunControl): Promise<void> => {
-    for (const end = sim.now + duration; sim.now < end; ) {
+    for (const end = sim.now + duration; sim.now < end;) {
       await sim.advance(2 * sim.tickTime);
       await sim.settled(100 * sim.tickTime);
       const leader = sim.leader!;

@@ -102,7 +102,7 @@ class RestoreRun {
     const stored = (): void => void this.#durableSteps++;
     sim.addProbe({ shown: (server, tree) => this.#checkTree(server, tree), installed: stored, epoch: stored });
     for (const id of sim.servers) sim.spawn(id, (program) => Promise.all([this.#write(program), this.#watch(program)]));
-    for (const end = sim.now + control.duration; sim.now < end; ) {
+    for (const end = sim.now + control.duration; sim.now < end;) {
       await sim.advance(chance.between(1, 8 * sim.tickTime));
       const id = (chance.chance(0.9) ? sim.leader : undefined) ?? chance.pick(sim.servers);
       if (!sim.isUp(id) || sim.machine(id).pausedUntil > sim.now) continue;

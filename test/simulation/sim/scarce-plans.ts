@@ -59,7 +59,7 @@ export function sizedDisks(seed: number): OwnRunOptions {
 
   async function crowd(sim: Simulator, chance: Chance, control: RunControl): Promise<void> {
     const after = trigger(sim, control);
-    for (const end = sim.now + control.duration; sim.now < end; ) {
+    for (const end = sim.now + control.duration; sim.now < end;) {
       const id = chance.pick(sim.servers);
       const volume = volumes.get(id)!;
       volume.foreign = 0;

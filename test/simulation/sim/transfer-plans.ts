@@ -176,7 +176,7 @@ async function stall(transfers: Transfers, victim: number): Promise<void> {
   sim.filterSends((_from, to, { type }) => to !== victim || opening.includes(type));
   sim.restart(victim);
   await sim.until(() => seen().length > 0, BOUND);
-  for (const end = sim.now + 5 * INIT_TIME; sim.now < end && seen().length < 2; ) await sim.advance(TICK);
+  for (const end = sim.now + 5 * INIT_TIME; sim.now < end && seen().length < 2;) await sim.advance(TICK);
   demand(seen().length > 1, 'StallEnds', seen());
   sim.crash(victim);
   sim.filterSends(null);

@@ -83,7 +83,7 @@ export class Writer {
   async #run(): Promise<void> {
     while (!this.#stop) {
       const path = `/${this.name}-${this.#next++}`;
-      for (let done = false; !done && !this.#stop; ) done = await this.#attempt(path);
+      for (let done = false; !done && !this.#stop;) done = await this.#attempt(path);
     }
   }
 

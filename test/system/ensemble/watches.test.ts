@@ -57,7 +57,7 @@ async function churn(sessions: readonly Session[], name: string, count: number):
     const path = `/dir/${name}-${k}`;
     for (const step of ['create', 'set', 'delete']) {
       if (step === 'delete' && k % 3 !== 0) continue;
-      for (let done = false; !done; ) {
+      for (let done = false; !done;) {
         const session = sessions.find(({ state }) => state === 'connected');
         if (session === undefined) await new Promise((resolve) => setTimeout(resolve, 1));
         else

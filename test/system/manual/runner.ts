@@ -58,7 +58,7 @@ export class Runner {
       outDir: this.#root,
       outExtension: () => ({ js: '.js' }),
       format: 'esm',
-      target: 'node20',
+      target: 'node26',
       noExternal: [/^(?!node:)/],
       removeNodeProtocol: false,
       banner: {
@@ -79,8 +79,6 @@ export class Runner {
   async run({ section, code }: Example, until?: RegExp, cwd = this.directory()): Promise<string> {
     const foreign = foreignAddresses(code);
     if (foreign.length > 0) throw new Error(`not an address of this test: ${foreign.join(', ')}`);
-    // Node.js 20 rejects it when it parses the file. This gives later versions the same result.
-    if (/^\s*(?:await )?using /m.test(code)) throw new SyntaxError('Node.js 20 has no `using` declarations');
 
     const free = await freePorts(PRINTED_PORTS.length);
     const ports = Object.fromEntries(PRINTED_PORTS.map((port, i) => [port, free[i]]));

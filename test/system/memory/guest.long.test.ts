@@ -31,22 +31,18 @@ test.each([
   expect((await instance.call('collector')).forced > 0).toBe(collects);
 });
 
-test.runIf(Number.parseInt(process.versions.node, 10) <= 24).each([true, false])(
-  'a flag of V8 is changed only under load (manageGc: %s)',
-  SLOW,
-  async (manageGc) => {
-    const instance = start(512, 2048, { manageGc });
-    await sendRequests(await instance.call('serve'), 'reports', 200);
-    const idle = await instance.call('collector');
-    expect(idle.flags).toEqual([]);
-    expect(idle.young).toBeGreaterThan(16 << 20);
-    await instance.call('overwrite', 10);
-    if (!manageGc) return expect((await instance.call('collector')).flags).toEqual([]);
-    const flags = async () => (await instance.call('collector')).flags;
-    expect(await flags()).toContain('--semi-space-growth-factor=1');
-    await eventually('the default', async () => (await flags()).at(-1) === '--semi-space-growth-factor=2');
-  },
-);
+test.each([true, false])('a flag of V8 is changed only under load (manageGc: %s)', SLOW, async (manageGc) => {
+  const instance = start(512, 2048, { manageGc });
+  await sendRequests(await instance.call('serve'), 'reports', 200);
+  const idle = await instance.call('collector');
+  expect(idle.flags).toEqual([]);
+  expect(idle.young).toBeGreaterThan(16 << 20);
+  await instance.call('overwrite', 10);
+  if (!manageGc) return expect((await instance.call('collector')).flags).toEqual([]);
+  const flags = async () => (await instance.call('collector')).flags;
+  expect(await flags()).toContain('--semi-space-growth-factor=1');
+  await eventually('the default', async () => (await flags()).at(-1) === '--semi-space-growth-factor=2');
+});
 
 test("the application's heap refuses no small write", SLOW, async () => {
   // V8 chooses these sizes in such a container.

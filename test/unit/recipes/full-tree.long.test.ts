@@ -67,7 +67,7 @@ it.each(STORES)(
     const bed = await full(Array(30).fill(x(10)));
     const grab = () => fits(bed.session.create('/padding/', '1', { mode: 'persistentSequential' }));
     await bed.sim.run(async () => {
-      for (let isRoom = true; isRoom; ) {
+      for (let isRoom = true; isRoom;) {
         const jobs = await bed.jobs.takeAll(30);
         isRoom = (await Promise.all(jobs.map(grab))).includes(true);
         await Promise.all(jobs.map((job) => job.release()));
@@ -220,7 +220,7 @@ it('recipes work after the application has written all that it can', async () =>
     () => session.create('/e', '', { mode: 'ephemeralSequential' }),
   ];
   await sim.run(async () => {
-    for (const write of floods) for (let i = 0; await fits(write(i)); ) i++;
+    for (const write of floods) for (let i = 0; await fits(write(i));) i++;
     await new Lock(session, '/locks/new').run(() => {});
     const [led, ran] = [new AbortController(), new AbortController()];
     await new Election(session, '/election').lead(() => led.abort(), { signal: led.signal });

@@ -1,5 +1,4 @@
 import { AsyncResource } from 'node:async_hooks';
-import PQueue from 'p-queue';
 import { describe, expect, it } from 'vitest';
 import {
   Barrier,
@@ -134,6 +133,20 @@ describe('a write that competes with no other attempt', () => {
   });
 });
 
+/** Runs one task at a time, and starts a waiting one in the async context of the one before it. */
+function serialLimiter() {
+  const tasks: (() => void)[] = [];
+  const next = () => {
+    tasks.shift();
+    tasks[0]?.();
+  };
+  const add = <T>(task: () => Promise<T>) =>
+    new Promise<T>((resolve, reject) => {
+      if (tasks.push(() => task().then(resolve, reject).finally(next)) === 1) tasks[0]();
+    });
+  return { add };
+}
+
 describe('beside a job that has timed out', () => {
   it('a listener of failed can write', async () => {
     const { queue, status } = await start(() => pause(5000), { timeout: 500 });
@@ -152,7 +165,7 @@ describe('beside a job that has timed out', () => {
         new Lock(node().session, '/lock').run((fence) => status.set('order', 'paid', { fence }), { fence: job }),
     ],
   ])('another job that a limiter runs in its context writes if it is named by %s', async (_, write) => {
-    const limiter = new PQueue({ concurrency: 1 });
+    const limiter = serialLimiter();
     const { status, queue } = await start(() => limiter.add(() => pause(1000)).then(() => pause(5000)), {
       timeout: 500,
     });

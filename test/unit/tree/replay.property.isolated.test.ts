@@ -58,7 +58,7 @@ function miscounted(tree: ZnodeTree): string[] {
   const below = new Map<string, [znodes: number, bytes: number]>();
   for (const [path, { octets }] of tree.walk('/')) {
     below.set(path, [0, 0]);
-    for (let at = path; at !== '/'; ) {
+    for (let at = path; at !== '/';) {
       at = at.slice(0, at.lastIndexOf('/')) || '/';
       const sums = below.get(at)!;
       sums[0]++;

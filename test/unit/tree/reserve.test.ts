@@ -62,7 +62,7 @@ test('an advance is for the holder, up to the size of its element, and not for a
 
 test('jobs finish after the budget has fallen, even if the larger reserve was in use', () => {
   const { rig, budget, err } = full(320, 100_000);
-  for (let i = 0; err(create(`/member-${i}`, { flags: CreateFlag.ephemeral, ...data(8000) })) === 0; ) i++;
+  for (let i = 0; err(create(`/member-${i}`, { flags: CreateFlag.ephemeral, ...data(8000) })) === 0;) i++;
   budget.bytes = MIB;
   const ceiling = footprintOf(rig.tree) + MIB;
   for (let i = 0; i < 320; i++) {
@@ -173,7 +173,7 @@ test('names that resemble those of recipes get no more room than any other', () 
 test('a flood of writes with a margin leaves room for the others in their account', () => {
   const { err } = full(5000, 0);
   const flood = (write: (i: number) => WriteRequest): void => {
-    for (let i = 1; err(write(i)) === 0; ) expect(++i).toBeLessThan(5000);
+    for (let i = 1; err(write(i)) === 0;) expect(++i).toBeLessThan(5000);
   };
   for (const path of ['/q/delayed', '/s', '/s/leader', '/s/clocks']) err(create(path, { data: null }));
   flood((i) =>

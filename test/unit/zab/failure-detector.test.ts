@@ -26,7 +26,7 @@ function stalledFollower() {
   const reply = { kind: 'notification', state: PeerState.LEADING, leader: 2, peerEpoch: 1, extension };
   ctx.reachability.heard(2, reply, false);
   const advance = (ms, { answered }) => {
-    for (const end = ctx.now + ms; ctx.now < end; ) {
+    for (const end = ctx.now + ms; ctx.now < end;) {
       ctx.now = detector.deadline;
       detector.tick();
       if (answered) detector.notified(2, reply, () => undefined);

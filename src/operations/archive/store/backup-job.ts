@@ -40,7 +40,7 @@ export class BackupJob {
     const steps = new BackupSteps(this.plan, this.host);
     duty.updated = () => steps.witness();
     steps.witness();
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       let pause: number | undefined;
       if (duty.isOnDuty) {
         failures = (await this.#attempt(steps)) ? 0 : failures + 1;

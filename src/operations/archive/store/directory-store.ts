@@ -57,7 +57,7 @@ export function directoryStore(directory: string, fs: FileSystem, clock: Clock):
     async *read(name) {
       const file = await begin(disk.open(`${directory}/${name}`, 'read'));
       try {
-        for (let at = 0; ; ) {
+        for (let at = 0; ;) {
           const piece = new Uint8Array(PIECE_BYTES);
           const length = await run(file.read(piece, 0, piece.length, at));
           if (length === 0) return;

@@ -135,7 +135,7 @@ export class StoreRestore {
   /** Only `loaded` refers to the tree, so that its memory can be free again when the written file is read back. */
   async #loadNewest(): Promise<{ name: string; loaded: ZnodeTree[]; faults: string[] }> {
     const corrupt = new Map<string, string>();
-    for (let inventory = this.#inventory; ; ) {
+    for (let inventory = this.#inventory; ;) {
       const faults = [...corrupt, ...inventory.faults].map(([name, fault]) => `${name}: ${fault}`);
       const { backup, doubt } = chooseBackup(this.plan.fleet, inventory);
       if (doubt !== undefined) throw new Error([...faults, `${doubt}. ${HOW_TO_CHOOSE}`].join('; '));

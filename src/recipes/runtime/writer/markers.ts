@@ -190,7 +190,7 @@ export class Markers {
    */
   async #create(pool: Pool, path: string, { parent, data }: MarkerLocation): Promise<Long | undefined> {
     const session = this.#session;
-    for (let hasParent = true; pool.first !== undefined; ) {
+    for (let hasParent = true; pool.first !== undefined;) {
       try {
         if (!hasParent) await createParent(session, parent, undefined, data);
         return (await retried(session, undefined, () => session.create(path, null, { mode: 'ephemeral' }))).stat.czxid;

@@ -149,7 +149,7 @@ export class Round<Call extends WriteCall> {
     if (this.isOptimistic && !this.isBlind)
       await this.giveWay([...this.lanes].map(({ first }) => first).filter((call) => call !== undefined));
     if (this.lanes.size === 0) return;
-    for (let state = this.isBlind ? undefined : await read(); (await this.#try(state)) === CONFLICT; ) {
+    for (let state = this.isBlind ? undefined : await read(); (await this.#try(state)) === CONFLICT;) {
       state = await this.#syncAndRead();
       if (!this.isOptimistic && (this.isBlind || lane.turn === undefined)) continue;
       for (const each of this.lanes) each.isContended = true;

@@ -176,7 +176,7 @@ export class WriteTurn {
   /** `placeIn` counts the tickets ahead. Also resolves when the session's own ticket has been deleted. */
   async #reachFront(placeIn: (tickets: readonly TurnTicket[]) => number, signal?: AbortSignal): Promise<void> {
     const clock = clockOf(this.#session);
-    for (let front: string | undefined, deadline = 0; ; ) {
+    for (let front: string | undefined, deadline = 0; ;) {
       const { children } = await retried(this.#session, signal, () =>
         this.#session.getChildren(this.#queue, { signal }),
       );

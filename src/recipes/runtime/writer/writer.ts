@@ -242,7 +242,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     this.#isScheduled = false;
     const { apart, blind, reading } = this.#ready;
     // Start rounds of the three kinds in rotation, so that no kind starves the others.
-    for (let before = -1; before !== this.#rounds; ) {
+    for (let before = -1; before !== this.#rounds;) {
       before = this.#rounds;
       this.#begin(apart, 1, false);
       this.#begin(blind, MAX_WIDTH, true);

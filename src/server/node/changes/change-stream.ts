@@ -131,7 +131,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     listenToAbort(signal, this);
     this.#registry.add(this);
     try {
-      for (let step: Step = this.#begin(since); !this.#isOver; ) {
+      for (let step: Step = this.#begin(since); !this.#isOver;) {
         try {
           const element = step instanceof Promise ? await step : step;
           if (element !== undefined && !this.#isOver) yield element;
@@ -205,7 +205,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     const { node, replica } = this.#host;
     const isAhead = (): boolean => since !== null && compareZxid(since.zxid, replica.tree.lastZxid) > 0;
     // Sync once if `since` is ahead of this replica, because the position can come from another member.
-    for (let isSynced = false; !this.#isOver && (!node.serving || (isAhead() && !isSynced)); ) {
+    for (let isSynced = false; !this.#isOver && (!node.serving || (isAhead() && !isSynced));) {
       if (node.serving) isSynced = await this.#sync();
       else await this.#wait();
     }

@@ -29,7 +29,7 @@ export function checkPrefix(sent: readonly QuorumMessage[], to: LinkLog): void {
 export async function delivered(bench: TransportBench, from: LinkLog, to: LinkLog): Promise<void> {
   const sent = itemsOf(from.sent);
   // Each step has its own timeout, because a network can be slow.
-  for (let messages = 0, items = 0; items < sent.length; ) {
+  for (let messages = 0, items = 0; items < sent.length;) {
     const what = `message ${items} (${nameOf(sent[items])})`;
     await bench.until(() => to.got.length > messages || to.ends.length > 0, `${to.name}: ${what} has arrived`);
     check(to.got.length > messages, `${to.name} closed before ${what}: ${to.ends[0]}`);

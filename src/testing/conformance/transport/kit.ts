@@ -235,10 +235,7 @@ export class Station implements TransportHandler {
     for (const log of [...this.accepted, ...this.#dialled]) log.over(this.#over);
     let called = 0;
     let returned = false;
-    let resolve = (): void => {};
-    const closed = new Promise<void>((settle) => {
-      resolve = settle;
-    });
+    const { promise: closed, resolve } = Promise.withResolvers<void>();
     this.referee.call(() =>
       this.open.close(() => {
         if (!returned) this.referee.breach('the callback of close was called synchronously');

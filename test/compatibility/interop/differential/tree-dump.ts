@@ -16,6 +16,6 @@ export async function dump(client: RawClient, view: Viewer): Promise<Map<string,
     znodes.set(path, { data, acl, children, descendants });
     return (children as { names: string[] }).names.map((name) => (path === '/' ? `/${name}` : `${path}/${name}`));
   };
-  for (let paths = ['/']; paths.length > 0; ) paths = (await Promise.all(paths.map(level))).flat();
+  for (let paths = ['/']; paths.length > 0;) paths = (await Promise.all(paths.map(level))).flat();
   return znodes;
 }

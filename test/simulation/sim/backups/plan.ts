@@ -104,7 +104,7 @@ class Disasters implements World {
   /** Lets production write for `ms`, or until the condition holds. */
   async #pass(ms: number, isDone = () => false): Promise<void> {
     const { sim } = this;
-    for (const end = sim.now + ms; sim.now < end && !isDone(); ) {
+    for (const end = sim.now + ms; sim.now < end && !isDone();) {
       this.#production.write();
       await sim.until(isDone, Math.min(2000, end - sim.now + 1)).catch(() => {});
     }

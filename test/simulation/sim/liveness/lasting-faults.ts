@@ -5,14 +5,7 @@ import type { Chance } from '../../../../src/testing/time/chance.ts';
 export type Reach = 'all' | 'none' | 'one' | 'some' | 'deaf' | 'mute';
 
 export type Ailment =
-  | 'none'
-  | 'quorum port'
-  | 'election port'
-  | 'killed'
-  | 'no power'
-  | 'reboot'
-  | 'crash loop'
-  | 'hung';
+  'none' | 'quorum port' | 'election port' | 'killed' | 'no power' | 'reboot' | 'crash loop' | 'hung';
 
 /** Faults that last until the end of a run. Each method adds one, and {@link begin} starts them all at once. */
 export class LastingFaults {

@@ -94,7 +94,7 @@ async function run(
   const writers = new Writers(sim);
   const starting = startingServers(sim);
   await writers.succeed('some', sim.servers, STEADY);
-  for (const end = sim.now + Math.max(control.duration, chance.below(1500)); sim.now < end; ) {
+  for (const end = sim.now + Math.max(control.duration, chance.below(1500)); sim.now < end;) {
     writers.offer(chance.pick(sim.servers));
     await sim.advance(chance.between(1, 600));
   }

@@ -37,7 +37,7 @@ const bundleChecks = (): Promise<void> =>
     outDir: project,
     outExtension: () => ({ js: '.mjs' }),
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     removeNodeProtocol: false,
     silent: true,
     esbuildPlugins: [

@@ -9,7 +9,7 @@ import { Chance } from '../../../../src/testing/time/chance.ts';
 const STRINGS = ['', 'a', '"', '\\', '\\"', '\\\\', '[{', ']}', ',:', '":', '\n', 'é'];
 const nested = (depth: number): Uint8Array => Buffer.from('['.repeat(depth) + ']'.repeat(depth));
 
-/** `JSON.parse` of Node.js 24 and 26 can read an escaped key as the backslash that an earlier text had in its place. */
+/** `JSON.parse` of Node.js 26 can read an escaped key as the backslash that an earlier text had in its place. */
 const MISREADS_KEYS = ['\\', '\n'].some((key) => !(key in JSON.parse(JSON.stringify({ probe: 1, [key]: 1 }))));
 
 function randomValue(chance: Chance, levels: number): unknown {

@@ -125,7 +125,7 @@ export class FakeConnection implements ByteSocket {
       this.word = String.fromCharCode(...bytes);
       return;
     }
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const length = new JuteReader(bytes, at).int();
       this.#frame(new JuteReader(bytes, at + 4, at + 4 + length));
       at += 4 + length;

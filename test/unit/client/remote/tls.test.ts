@@ -1,4 +1,3 @@
-import { createServer as createTcpServer } from 'node:net';
 import { createServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
@@ -168,32 +167,5 @@ it('nothing is sent to a server that is not trusted', async () => {
   });
   await gone;
   expect(heard).toEqual([]);
-  server.close();
-});
-
-it('a client offers no groups that make handshakes slow, with OpenSSL 3.0', async () => {
-  const [port] = await freePorts(1);
-  const server = createTcpServer();
-  await new Promise<void>((resolve) => void server.listen(port, '127.0.0.1', resolve));
-  const hello = new Promise<Buffer>((resolve) => {
-    server.once('connection', (socket) =>
-      socket.once('data', (chunk) => {
-        socket.destroy();
-        resolve(chunk);
-      }),
-    );
-  });
-  await new Promise<void>((resolve) => {
-    nodeSockets({ connectTls: { ca } }).connect('127.0.0.1', port, {
-      opened() {},
-      data() {},
-      ended() {},
-      closed: () => resolve(),
-    });
-  });
-  const [x25519AndP256, ffdhe2048And3072] = ['001d0017', '01000101'].map((hex) => Buffer.from(hex, 'hex'));
-  expect((await hello).includes(x25519AndP256)).toBe(true);
-  // Later versions keep their own list.
-  if (process.versions.openssl.startsWith('3.0.')) expect((await hello).includes(ffdhe2048And3072)).toBe(false);
   server.close();
 });

@@ -58,7 +58,7 @@ export function decodedSnapshots(name: string): [string, DecodedSnapshot][] {
 export function unpack(name: string): Map<string, Buffer> {
   const tar = gunzipSync(vector(`${name}.tar.gz`));
   const files = new Map<string, Buffer>();
-  for (let at = 0; at + 512 <= tar.length && tar[at] !== 0; ) {
+  for (let at = 0; at + 512 <= tar.length && tar[at] !== 0;) {
     const field = (from: number, length: number): string =>
       tar.toString('latin1', at + from, at + from + length).replace(/\0.*$/s, '');
     const size = Number.parseInt(field(124, 12).trim() || '0', 8);

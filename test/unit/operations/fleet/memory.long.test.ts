@@ -20,7 +20,7 @@ await build({
   bundle: true,
   packages: 'external',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   format: 'esm',
   outdir,
 });

@@ -17,7 +17,7 @@ export const HANDSHAKE_RECORDS = { up: 5, down: 9 };
 /** The complete TLS records at the start of the bytes. */
 export function recordsOf(bytes: Buffer): Buffer[] {
   const records: Buffer[] = [];
-  for (let at = 0; at + HEADER <= bytes.length; ) {
+  for (let at = 0; at + HEADER <= bytes.length;) {
     const end = at + HEADER + bytes.readUInt16BE(at + 3);
     if (end > bytes.length) break;
     records.push(bytes.subarray(at, end));

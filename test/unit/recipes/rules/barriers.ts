@@ -124,7 +124,7 @@ export const latch: Rule = (options) =>
     /** By latch: those who have begun to count. */
     const begun = new Map<number, Set<string>>();
     return async ({ source, clock, sleep, chance, label, turn }) => {
-      for (let round = 1; ; ) {
+      for (let round = 1; ;) {
         const latch = new CountdownLatch(source, `/latches/${round}`, everyone, { clock });
         const counting = begun.get(round) ?? new Set();
         begun.set(round, counting.add(label));

@@ -197,7 +197,7 @@ export const fairCounter: Rule = (options) =>
         );
       while (!isBusy) await round().then(() => sleep(chance.between(50, 600)));
       if (label === 'first') await stall(client).catch(mayHappen);
-      for (rounds.set(label, 0); ; ) {
+      for (rounds.set(label, 0); ;) {
         if ((await round()) && rounds.size === PLACES.length) rounds.set(label, rounds.get(label)! + 1);
       }
     };

@@ -108,7 +108,7 @@ at('at a %s: sends another client the watch event before a response that shows t
   ok(await writer.call(create(path)));
   ok(await watcher.call({ op: 3, path, watch: true }));
   const writing = writer.call(setData(path, 'x'));
-  for (let sees = false; !sees; ) {
+  for (let sees = false; !sees;) {
     const reply = ok(await watcher.call({ op: 4, path, watch: false }));
     sees = new JuteReader(reply.body).octets() === 'x';
     expect(watcher.frames).toContain(reply);

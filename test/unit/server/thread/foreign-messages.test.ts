@@ -6,7 +6,7 @@ import { scratch } from '../../operations/archive/server.ts';
 test('messages that the runtime or a preloaded module posts from our threads are ignored', async () => {
   const folder = scratch();
   const preload = folder('preload.cjs');
-  // The first is what Node.js 24 posts under --watch.
+  // The first is what Node.js posts under --watch.
   writeFileSync(
     preload,
     `for (const message of [{ 'watch:import': ['node:fs'] }, null, 'text', [1]]) require('node:worker_threads').parentPort?.postMessage(message);`,

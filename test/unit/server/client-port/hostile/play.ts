@@ -36,7 +36,7 @@ export class Foe {
   /** What the server answers to each. Cases that should change nothing are sent together, many at once. */
   async answers(cases: readonly Case[]): Promise<Expected[]> {
     const answers: Expected[] = [];
-    for (let from = 0; from < cases.length; ) {
+    for (let from = 0; from < cases.length;) {
       const harmful = cases.findIndex((one, i) => i >= from && !isHarmless(one));
       const harmless = cases.slice(from, Math.min(harmful === -1 ? cases.length : harmful, from + BATCH));
       answers.push(...(harmless.length === 0 ? [await this.answer(cases[from])] : await this.#together(harmless)));
