@@ -211,8 +211,8 @@ export const noDeadFiles: Rule = (files) => {
 
 export const declaredPackages: Rule = (files) => {
   const manifest = JSON.parse(files.get('package.json') ?? '{}') as { dependencies?: object; devDependencies?: object };
-  // It runs only in the browser, as part of the admin page.
-  const bundled = ['uplot'];
+  // The build puts these into the package.
+  const bundled = ['node-forge', 'uplot'];
   const shipped = new Set([...Object.keys(manifest.dependencies ?? {}), ...bundled]);
   return sourceImports(files)
     .filter(

@@ -333,8 +333,9 @@ test('the tests in the guides run under Vitest as they are printed, as TypeScrip
   const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
   // One process for all files loads and optimises the library once. The timeout allows for other tests running too.
   const args = ['--no-isolate', '--maxWorkers=1', '--testTimeout=60000', '--reporter=json'];
-  const report = run(project, process.execPath, vitest, 'run', '--root', project, ...args);
-  expect(countsOf(report)).toEqual([0, blocks.length]);
+  const report = join(project, 'report.json');
+  run(project, process.execPath, vitest, 'run', '--root', project, ...args, `--outputFile=${report}`);
+  expect(countsOf(readFileSync(report, 'utf8'))).toEqual([0, blocks.length]);
 }, 400_000);
 
 /** The first test of the testing guide, with the import that the guide prescribes for another runner. */
