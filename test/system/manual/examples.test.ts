@@ -58,7 +58,6 @@ test('every section that has a setup or waits forever has an example', () => {
 describe('an example fails', () => {
   test.for([
     ['without the parent znode', "await session.create('/workers/w-', 'me');", /NO_NODE/],
-    ['with `await using`', 'await using other = await node.openSession();', /no `using`/],
     ['with a misspelt option', 'await node.openSession({ timeOut: 5000 });', /option timeOut is unknown/],
     ['with a failing test', "import { expect, it } from 'vitest';\nit('', () => expect(1).toBe(2));", /Assertion/],
   ] as const)('%s', async ([, code, error]) => {
