@@ -21,10 +21,10 @@ export interface QuorumLink {
   readonly remote: string;
   /**
    * Queues a message, even before the link is established and inside `incoming`. Everything queued in one turn is sent
-   * in one write at the end of that turn. A message that `isUrgent` should not wait for that, because a caller awaits
-   * it or no other is expected. Never blocks or throws; does nothing after the link has closed. The message and
-   * everything it refers to must not be changed afterwards. The transport must not change them either, because other
-   * links and the log share them.
+   * in one write, at the end of that turn or a few turns later. A message that `isUrgent` should not wait for that,
+   * because a caller awaits it or no other is expected. Never blocks or throws; does nothing after the link has closed.
+   * The message and everything it refers to must not be changed afterwards. The transport must not change them either,
+   * because other links and the log share them.
    */
   send(message: QuorumMessage, isUrgent?: boolean): void;
   /**

@@ -9,6 +9,7 @@ import type { QuorumLink, QuorumLinkHandler } from '../../seams/transport.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { encodeQuorumMessage, QuorumDecoder } from '../wire/quorum.ts';
+import { Linger } from './linger.ts';
 import { noSaslResponse, type QuorumAuth, QuorumHandshake } from './quorum-handshake.ts';
 
 /**
@@ -38,9 +39,10 @@ export interface TcpQuorumLinkOptions {
 
 /**
  * A quorum link over a socket, with double buffering. Messages are encoded immediately into one buffer, which is
- * written at the end of the turn or with an urgent message. While that write is in flight, messages go into the other
- * buffer. So there is one write at a time, and only a backlog allocates memory. A large buffer is written over several turns,
- * because a leader that encrypts megabytes for each of many observers in one turn misses its heartbeats.
+ * written at the end of the turn or with an urgent message. A small one that has only PROPOSALs and COMMITs can wait a
+ * little longer ({@link Linger}). While a write is in flight, messages go into the other buffer. So there is one write
+ * at a time, and only a backlog allocates memory. A large buffer is written over several turns, because a leader that
+ * encrypts megabytes for each of many observers in one turn misses its heartbeats.
  */
 export class TcpQuorumLink implements QuorumLink, SocketHandler {
   readonly remote: string;
@@ -69,6 +71,8 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   #writing = 0;
   #connected: boolean;
   #flushDue = false;
+  readonly #linger = new Linger();
+  #mayLinger = false;
   /** The bytes received in full chunks during this turn. */
   #turnBytes = 0;
   /** The pieces of a chunk while a learner synchronises; null afterwards, and at the leader. */
@@ -118,8 +122,10 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     encodeQuorumMessage(this.#out, message);
     this.bytesSent += this.#out.pos - before;
     if (!this.#connected || this.#inFlight > 0) return;
-    if (isUrgent) this.#flush();
-    else if (!this.#flushDue) this.#flushLater();
+    if (isUrgent) return this.#flush();
+    if (!this.#flushDue) this.#flushLater();
+    this.#mayLinger &&=
+      (message.type === Packet.PROPOSAL || message.type === Packet.COMMIT) && this.buffered < OUT_BYTES;
   }
 
   #setAside(): void {
@@ -193,11 +199,19 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   #flushLater(): void {
     this.#flushDue = true;
-    this.#clock.defer(this.#flush);
+    this.#mayLinger = true;
+    this.#linger.begin();
+    this.#clock.defer(this.#turnEnded);
   }
 
-  readonly #flush = (): void => {
+  readonly #turnEnded = (): void => {
+    const waits = this.#mayLinger && this.#linger.waitsAt(this.#clock.now());
+    if (waits && this.#out.pos > 0) return this.#clock.defer(this.#turnEnded);
     this.#flushDue = false;
+    this.#flush();
+  };
+
+  #flush(): void {
     if (this.#closed || this.#inFlight > 0 || this.#out.pos === 0) return;
     const out = this.#filled.shift() ?? this.#out;
     if (out === this.#out) this.#out = this.#spare;
@@ -205,7 +219,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     this.#spare = out;
     this.#inFlight = out.pos;
     this.#write();
-  };
+  }
 
   readonly #write = (): void => {
     if (this.#closed) return;

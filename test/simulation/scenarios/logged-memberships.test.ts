@@ -107,6 +107,8 @@ test('a server takes a snapshot with a pending reconfiguration only when it know
   await sim.advance(100);
   sim.filterSends((_from, _to, message) => !isPacket(message, 'ACK'));
   await propose(3, 4);
+  // Server 4 leads next only if it has the change too.
+  await sim.until(() => sim.durable.of(4).equals(sim.durable.of(3)));
   for (const id of sim.servers) sim.crash(id);
   const held = new Held();
   sim.filterSends((_from, _to, message, send) => !isPacket(message, 'ACK') || held.keep(send));
