@@ -191,12 +191,29 @@ it('a fence that ends while the increment is in flight fails only that call', as
 it('keeps the order of the calls of a key, in few transactions', async () => {
   const { session, sent } = observed(await bed.open());
   const map = await open(session);
-  const calls = upTo(100).flatMap((n) => [map.increment('a'), map.set('a', 10 * n)]);
-  const results = await run(Promise.all([...calls, map.update('a', (n) => 2 * n), map.increment('a')]));
-  expect(results.filter(Boolean)).toEqual([...upTo(100).map((n) => 10 * n - 9), 2000, 2001]);
-  expect(sent).toEqual(['increments', 'other']);
+  const alternate = (key) => upTo(100).flatMap((n) => [map.increment(key), map.set(key, 10 * n)]);
+  const sums = upTo(100).map((n) => 10 * n - 9);
+  expect((await run(Promise.all(alternate('c')))).filter(Boolean)).toEqual(sums);
+  expect(sent.splice(0)).toEqual(['increments', 'other']);
+  const results = await run(Promise.all([...alternate('a'), map.update('a', (n) => 2 * n), map.increment('a')]));
+  expect(results.filter(Boolean)).toEqual([...sums, 2000, 2001]);
+  expect(sent.splice(0)).toEqual(['other']);
   expect(await run(Promise.all([map.set('b', 5), map.increment('b')]))).toEqual([undefined, 6]);
-  expect(sent.slice(2)).toEqual(['other', 'increments']);
+  expect(sent).toEqual(['other', 'increments']);
+});
+
+it('increments share the transaction of an update behind them', async () => {
+  const { session, sent } = observed(await bed.open());
+  const map = await open(session);
+  const double = (n) => 2 * n;
+  for (const first of [1, 5]) {
+    const calls = [map.increment('a'), map.increment('a'), map.update('a', double)];
+    expect(await run(Promise.all(calls))).toEqual([first, first + 1, 2 * first + 2]);
+  }
+  expect(sent).toEqual(['other', 'other']);
+  const calls = [map.increment('b'), map.increment('a'), map.update('a', double), map.increment('c')];
+  expect(await run(Promise.all(calls))).toEqual([1, 13, 26, 1]);
+  expect(sent.slice(2)).toEqual(['increments', 'other']);
 });
 
 it('counters and a value at one path keep their order and their codecs', async () => {

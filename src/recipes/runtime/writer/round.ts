@@ -273,11 +273,17 @@ export class Round<Call extends WriteCall> {
     const now = this.#planner.clock.now();
     const calls: Call[] = [];
     for (const lane of this.lanes) {
-      const limit = calls.length + Math.max(lane.width, MAX_CALLS / this.lanes.size);
+      const start = calls.length;
+      const limit = start + Math.max(lane.width, MAX_CALLS / this.lanes.size);
       for (let call = lane.first, next = call; call !== undefined; call = next) {
         next = call.next;
         if (calls[0]?.isAlone) return calls;
-        if (calls.length >= limit || (this.isBlind && !call.write.isBlind) || (call.isAlone && calls.length > 0)) break;
+        if (calls.length >= limit || (call.isAlone && calls.length > 0)) break;
+        if (this.isBlind && !call.write.isBlind) {
+          // Increments join the round of an update behind them, which would otherwise wait for theirs.
+          if (calls[start]?.write.addition !== undefined) calls.splice(start)[0].write.isBlind = false;
+          break;
+        }
         if (this.#host.latency.isTooLate(call.wait, now)) this.#host.withdraw(call);
         else if (mayWrite(call, this.session)) calls.push(call);
       }
