@@ -80,7 +80,8 @@ export async function readZooCfg(path: string, given?: Uint8Array): Promise<ZooC
         `java.security.auth.login.config: section ${auth.section} is missing, so clients cannot authenticate with SASL`,
       );
     }
-    const authProviders = await loadAuthProviders(auth.providers);
+    // A replica thread refuses this option even if it is empty.
+    const authProviders = auth.providers.size === 0 ? undefined : await loadAuthProviders(auth.providers);
     return {
       options: {
         ...options,

@@ -71,7 +71,8 @@ test('a custom scheme is a module', async () => {
   const { options } = await read([`authProvider.token=${join(dir, 'token.mjs')}`]);
   expect(options.authProviders?.token.authenticate(new Uint8Array([97]), { address: '' })).toBe('97');
   const { options: none, warnings } = await read(['authProvider.token=com.example.TokenProvider']);
-  expect(none.authProviders).toEqual({});
+  // With `thread`, even an empty object would be refused.
+  expect(none.authProviders).toBeUndefined();
   expect(warnings).toEqual([expect.stringContaining('has no effect: it is a Java class')]);
 });
 
