@@ -26,7 +26,11 @@ export async function buildRelease<Exports = typeof import('zab-ensemble')>(
     format: 'cjs',
     target: 'node26',
     shims: true,
-    noExternal: [/^p-/],
+    noExternal: [/^p-/, /^@noble\//],
+    esbuildOptions(options) {
+      // The releases up to 0.7.0 import version 1 of this package, whose paths and arguments differ.
+      options.alias = { '@noble/hashes': 'noble-hashes-1' };
+    },
     silent: true,
   });
   return createRequire(import.meta.url)(join(dir, 'dist/index.cjs'));
