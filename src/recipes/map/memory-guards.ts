@@ -61,7 +61,10 @@ export class MapMemory {
   checkRoom(path: string, entries: number): void {
     const copies = this.copies();
     const all = { data: this.#size.data * copies, objects: this.#size.objects * copies };
-    if (!this.#account?.isLarge(all) || !this.#account.memory?.isExhausted()) return;
+    if (!this.#account?.isLarge(all)) return;
+    // The newest values are in the young generation, which no reading counts and which can be half of a small heap.
+    this.#collectIfTight();
+    if (!this.#account.memory?.isExhausted()) return;
     const progress = `it was nearly used up after ${entries} entries`;
     const why = `the map was not opened, because its decoded values do not fit into the memory of this process: ${progress}`;
     const remedy =
@@ -71,9 +74,15 @@ export class MapMemory {
     throw new ZabError('QUOTA_EXCEEDED', `QUOTA_EXCEEDED ${path}: ${why}. ${remedy}`, 'not-done', path);
   }
 
-  /** The budget learns what a map costs from a full collection. With enough room, that can wait for V8. */
+  /** The budget learns what a map costs from a full collection. */
   loaded(): void {
-    if (this.#account?.isLarge(this.#size)) this.#account.memory?.collect(this.#account.memory.spare() / 4);
+    if (this.#account?.isLarge(this.#size)) this.#collectIfTight();
+  }
+
+  /** Collects if the growth since the last collection is a quarter of the room. With more room, that can wait for V8. */
+  #collectIfTight(): void {
+    const memory = this.#account?.memory;
+    memory?.collect(memory.spare() / 4);
   }
 }
 

@@ -59,6 +59,24 @@ test.each([
   expect(collect.mock.calls).toEqual(calls);
 });
 
+test.each([
+  [4000, 'opened'],
+  [1, 'QUOTA_EXCEEDED'],
+])('with %d MB to spare, a map whose values show only after a collection is %s', async (megabytes, outcome) => {
+  await using node = await createEnsembleNode({ storage: memoryStorage() });
+  for (let i = 0; i < 100; i++) await node.session.set(`/map/k${i}`, LONG);
+  const { account } = internalsOf(node.session);
+  let isCollected = false;
+  vi.spyOn(account, 'isLarge').mockReturnValue(true);
+  using _spare = vi.spyOn(account.memory, 'spare').mockReturnValue(megabytes * 1e6);
+  using _collect = vi.spyOn(account.memory, 'collect').mockImplementation((bytes) => {
+    isCollected ||= account.maps.data >= bytes;
+  });
+  using _exhausted = vi.spyOn(account.memory, 'isExhausted').mockImplementation(() => isCollected);
+  const opening = SharedMap.open(node, '/map', { codec: text });
+  expect(await opening.then(() => 'opened').catch(({ code }) => code)).toBe(outcome);
+});
+
 test.each(['node', 'session'])('a %s refuses another copy of a map that it has open 100 times', async (kind) => {
   await using node = await createEnsembleNode({ storage: memoryStorage() });
   const source = kind === 'node' ? node : await node.openSession();
