@@ -35,6 +35,8 @@ export default defineConfig({
     hookTimeout: 150_000,
     // Only the tests of the examples use `expect.poll`, because they ship without test/support.
     expect: { poll: { timeout: 60_000 } },
+    // Otherwise the start of a test would erase the calls that a concurrent test has recorded.
+    clearMocks: false,
     globalSetup: 'test/support/global-setup.ts',
     setupFiles: ['test/support/setup.ts'],
     silent: 'passed-only',
