@@ -127,14 +127,12 @@ test.each(['acceptedEpoch', 'currentEpoch'] as const)(
     await rig.progress(writers, 100);
     const { leader, others } = await rig.roles();
     const { id } = others[0];
-    const node = rig.node(id);
+    // The node can fail before the leader has stopped, and the rejection must be handled by then.
+    const failure = rig.node(id).closed.catch((error: unknown) => error as Error);
     rig.disk(id).fault = (operation, path) => (operation === 'rename' && path.endsWith(name) ? 'EIO' : null);
     // A new epoch for all.
     await rig.kill(leader.id);
-    const cause = await within(
-      'the node stops',
-      node.closed.catch((error: unknown) => error as Error),
-    );
+    const cause = await within('the node stops', failure);
     expect(cause?.message).toContain('EIO');
     expect(cause?.message).toContain(name);
     rig.nodes.delete(id);

@@ -279,8 +279,8 @@ test('the error that ends the replica ends the node', async () => {
   await eventually('the call is under way', () => replica.jobs.length === 1);
   const error = Object.assign(new Error('no space left'), { code: 'ENOSPC' });
   replica.hooks.fatal(error);
-  expect(await call).toEqual({ code: 'NODE_STOPPED', outcome: 'unknown', path: '/a' });
   await expect(node.closed).rejects.toMatchObject({ message: 'no space left', code: 'ENOSPC' });
+  expect(await call).toEqual({ code: 'NODE_STOPPED', outcome: 'unknown', path: '/a' });
   expect(replica.stops).toBe(1);
 });
 

@@ -100,12 +100,10 @@ test('options with functions come from a module', async () => {
 test('a thread that dies stops the node, and pending calls reject with outcome unknown', async () => {
   const [node] = await start({ thread: { module: PARTS } });
   const session = await node.openSession();
+  const failure = node.closed.catch((error: unknown) => error);
   const calls = [session.call('exit'), session.create('/late')].map(failureOf);
   expect(await Promise.all(calls)).toEqual([1, 2].map(() => ({ code: 'NODE_STOPPED', outcome: 'unknown' })));
-  const error = (await within(
-    'the node has ended',
-    node.closed.catch((e) => e),
-  )) as ZabError;
+  const error = (await within('the node has ended', failure)) as ZabError;
   expect(error).toMatchObject({
     code: 'NODE_STOPPED',
     message: 'NODE_STOPPED: the replica thread exited: exit code 7',
