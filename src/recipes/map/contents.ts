@@ -10,6 +10,7 @@ import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeWrite } from '../../tree/tree.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
+import { oneIn } from '../runtime/clock-scope.ts';
 import { nextSlice } from '../runtime/slices.ts';
 import type { Sighting, TimeEstimate } from '../runtime/time.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
@@ -17,6 +18,7 @@ import { type Codec, isPlainJson, octetsDecoder, undecodable } from '../values/c
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, frozenJson, immutable, readable, thawed } from './immutable.ts';
+import { LateDeadlines } from './late-deadlines.ts';
 import type { MapLayout } from './layout.ts';
 import { MapMemory } from './memory-guards.ts';
 import { UnreadableEntries } from './unreadable-entries.ts';
@@ -112,6 +114,7 @@ export const isSame = (a: Stamp | undefined, b: Stamp | undefined): boolean =>
  */
 export class Contents<T> {
   readonly time: TimeEstimate;
+  readonly lateDeadlines: LateDeadlines;
   readonly memory = new MapMemory();
   /** Includes the keys that have expired and are not deleted yet. */
   readonly #entries = new SteadyMap<string, Entry<T>>({ isOrdered: false });
@@ -158,6 +161,7 @@ export class Contents<T> {
 
   constructor(mirror: TreeMirror, layout: MapLayout, codec: Codec<T, never>, time: TimeEstimate) {
     this.time = time;
+    this.lateDeadlines = oneIn(time.scope, LateDeadlines);
     this.#mirror = mirror;
     this.#layout = layout;
     this.#decode = octetsDecoder(codec);
@@ -437,16 +441,12 @@ export class Contents<T> {
 
   #expiryIn(write: ZnodeWrite): Expiry {
     const { mzxid, mtime, data } = write;
-    if (this.#lastExpiry?.data !== data || !isSame(this.#lastExpiry, write))
-      this.#lastExpiry = {
-        mzxid,
-        mtime,
-        data,
-        deadline: deadlineIn(data, mtime),
-        seenAt: this.time.saw(mtime),
-        values: 0,
-        position: 0,
-      };
+    if (this.#lastExpiry?.data === data && isSame(this.#lastExpiry, write)) return this.#lastExpiry;
+    const deadline = deadlineIn(data, mtime);
+    const seenAt = this.time.saw(mtime);
+    // A map has no listener while it opens, and the opening ends with a reading.
+    if (this.listener !== undefined) this.lateDeadlines.saw(deadline, seenAt, this.#layout);
+    this.#lastExpiry = { mzxid, mtime, data, deadline, seenAt, values: 0, position: 0 };
     return this.#lastExpiry;
   }
 }

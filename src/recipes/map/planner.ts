@@ -137,6 +137,8 @@ export class MapPlanner implements Planner<MapCall, void> {
   }
 
   async #planReading(round: Round<MapCall>): Promise<Next<MapCall>> {
+    const { lateDeadlines } = this.#parts.contents;
+    if (lateDeadlines.needsReading) await lateDeadlines.read(round.session, round.signal);
     const intake = this.#writer.lanes.get(undefined);
     const prepared = this.#prepare(round);
     if (intake?.round === round) {
@@ -164,6 +166,8 @@ export class MapPlanner implements Planner<MapCall, void> {
     const { drafts } = before.attempt;
     for (const { write } of round.calls) write.hasSynced = true;
     await this.#catchUp(round, before.attempt);
+    const { lateDeadlines } = this.#parts.contents;
+    if (lateDeadlines.needsReading) await lateDeadlines.read(round.session, round.signal);
     if (before.calls.length === round.calls.length && [...drafts.values()].every(({ isValid }) => isValid))
       return this.#planOf(round, before, true);
     const prepared = this.#prepare(round);

@@ -285,6 +285,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       const sync = async (session: Session): Promise<void> => {
         await synced(session, this.path, signal);
         await this.#parts.catchUp(session, signal);
+        const { lateDeadlines } = this.#contents;
+        if (lateDeadlines.needsReading) await lateDeadlines.read(session, signal);
       };
       return inSession(this.#source(), signal, sync, true);
     });
