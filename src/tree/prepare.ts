@@ -23,6 +23,7 @@ import { compareZxid } from '../base/model/zxid.ts';
 import { assert } from '../base/util/assert.ts';
 import { allocBytes, type Octets, octetsFromText, readUtf8, writeUtf8 } from '../base/util/bytes.ts';
 import { Fifo } from '../base/util/fifo.ts';
+import { keepShape } from '../base/util/keep-shape.ts';
 import { LongMap } from '../base/util/long-map.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
@@ -586,6 +587,7 @@ export class Preparer {
         return Err.ok;
       },
     });
+    keepShape(this, increments);
     const counts: Count[] = [];
     for (let at = 0; at < fields.length; at += FIELDS)
       counts.push(increments.prepare(fields[at], fields[at + 1], fields[at + 2]));
