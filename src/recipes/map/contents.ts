@@ -59,6 +59,11 @@ const OPAQUE_FACTOR = 8;
 /** While a map loads, the memory is checked after this many bytes, which can take 30 times as much when decoded. */
 const CHECK_BYTES = 64 * 1024;
 
+/** A map with at most this many entries also finds them by their paths. */
+const SMALL_MAP = 1024;
+/** What that takes for each entry besides the characters of its path, in bytes. */
+const BY_PATH_BYTES = 48;
+
 const NO_STAMP: Stamp = { mzxid: ZXID_NONE, mtime: Number.NaN };
 
 /** A key whose znode exists. It is updated in place, because each lookup in a large map misses the processor's cache. */
@@ -118,7 +123,12 @@ export class Contents<T> {
   readonly memory = new MapMemory();
   /** Includes the keys that have expired and are not deleted yet. */
   readonly #entries = new SteadyMap<string, Entry<T>>({ isOrdered: false });
-  /** How many of them have a value. */
+  /**
+   * The entries of a small map that were written again, by path. A node has already interned the path of a write, whereas
+   * V8 would have to intern the key that is cut from it.
+   */
+  readonly #rewritten = new SteadyMap<string, Entry<T>>({ isOrdered: false });
+  /** How many entries have a value. */
   #valueCount = 0;
   readonly #expiring = new ExpiryCounts<Expiry>();
   /** Of all expiry znodes, including those that no longer apply. */
@@ -332,8 +342,8 @@ export class Contents<T> {
     const changed: (Entry<T> | undefined)[] = [];
     this.zxid = zxid;
     for (const { path, write } of changes) {
-      const key = layout.entryAt(path);
-      if (key !== undefined) changed.push(this.#stage(key, write));
+      const entry = this.#stage(path, write);
+      if (entry !== undefined) changed.push(entry);
       else if (path === layout.internal) this.incarnation = write && (write.czxid ?? this.incarnation);
       else if (!layout.isCounter(path)) changed.push(this.#applyExpiry(layout.expiryAt(path), write));
       else if (write === undefined) this.counters.delete(path);
@@ -344,16 +354,31 @@ export class Contents<T> {
     for (const notify of notices) notify();
   }
 
-  /** Only the last write of a step counts. A transaction can create and delete a key, to check that it is missing. */
-  #stage(key: string, write: ZnodeWrite | undefined): Entry<T> {
+  /**
+   * Returns undefined unless `path` is that of an entry. Only the last write of a step counts: a transaction can create
+   * and delete a key, to check that it is missing.
+   */
+  #stage(path: string, write: ZnodeWrite | undefined): Entry<T> | undefined {
+    const rewritten = this.#rewritten;
+    const entry = (rewritten.size > 0 ? rewritten.get(path) : undefined) ?? this.#entryAt(path, write !== undefined);
+    if (entry === undefined) return undefined;
+    if (write === undefined && rewritten.size > 0) rewritten.delete(path);
+    entry.pending = write ?? null;
+    return entry;
+  }
+
+  /** Adds the entry if it is missing. */
+  #entryAt(path: string, isWritten: boolean): Entry<T> | undefined {
+    const key = this.#layout.entryAt(path);
+    if (key === undefined) return undefined;
     let entry = this.#entries.get(key);
     if (entry === undefined) {
       entry = new Entry(detached(key));
       entry.expiry = this.#orphans.get(key);
       this.#entries.set(entry.key, entry);
       this.#orphans.delete(key);
-    }
-    entry.pending = write ?? null;
+      if (this.#entries.size === SMALL_MAP + 1) this.#rewritten.clear();
+    } else if (isWritten && this.#entries.size <= SMALL_MAP) this.#rewritten.set(detached(path), entry);
     return entry;
   }
 
@@ -419,6 +444,7 @@ export class Contents<T> {
   #decoded(data: Octets | null, entry: Entry<T>): T | Binary<T> {
     const value = this.#decode(data ?? ('' as Octets));
     const size = { data: entry.key.length, objects: ENTRY_BYTES, isOpaque: false };
+    if (this.#rewritten.size > 0) size.objects += BY_PATH_BYTES + this.#layout.path.length + entry.key.length;
     const stored = this.#isPlainJson ? frozenJson(value, size) : immutable(value, size);
     entry.data = size.data;
     entry.objects = size.objects + (size.isOpaque ? OPAQUE_FACTOR * Math.max(0, (data?.length ?? 0) - size.data) : 0);

@@ -121,3 +121,30 @@ test.each(['node', 'session'])('a renewal does not decode a large value again on
   await map.delete('key');
   expect(maps).toEqual(NOTHING);
 });
+
+test('a map counts the paths by which it finds rewritten entries, which it keeps only while it is small', async () => {
+  await using node = await createEnsembleNode({ storage: memoryStorage() });
+  const { maps } = internalsOf(node.session).account;
+  const map = await SharedMap.open(node, '/map', { codec: text });
+  const bytesPerEntry = async (count: number, value: string): Promise<number> => {
+    const keys = Array.from({ length: count }, (_, i) => `k${i}`);
+    await Promise.all(keys.map((key) => map.set(key, value)));
+    expect([...map.values()]).toEqual(keys.map(() => value));
+    return maps.objects / count;
+  };
+  const plain = await bytesPerEntry(1000, 'a');
+  expect(await bytesPerEntry(1000, 'b')).toBeGreaterThan(plain + 50);
+  await bytesPerEntry(2000, 'c');
+  expect(await bytesPerEntry(2000, 'd')).toBe(plain);
+});
+
+test('a rewritten key can be deleted and created again', async () => {
+  await using node = await createEnsembleNode({ storage: memoryStorage() });
+  const map = await SharedMap.open(node, '/map', { codec: text });
+  for (const value of ['a', 'b', 'c']) {
+    for (let i = 0; i < 2; i++) await map.set('key', value);
+    expect([...map]).toEqual([['key', value]]);
+    await map.delete('key');
+    expect([...map]).toEqual([]);
+  }
+});
