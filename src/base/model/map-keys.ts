@@ -5,8 +5,6 @@ import { hashOf } from '../util/fnv-hash.ts';
 /** In UTF-16 code units. */
 export const MAX_KEY_LENGTH = 1024;
 const EMPTY_KEY = '%';
-const PERCENT = 0x25;
-const SLASH = 0x2f;
 
 /** A leading dot, and all that ZooKeeper forbids in a path. The escape character and the separator are escaped too. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are forbidden in paths
@@ -48,12 +46,8 @@ export function keyOf(name: string): string | undefined {
  */
 export function keyAt(path: string, at: number): string | undefined {
   const length = path.length - at;
-  if (length <= 0 || path[at] === '.') return undefined;
-  for (let i = at; i < path.length; i++) {
-    const unit = path.charCodeAt(i);
-    if (unit === SLASH) return undefined;
-    if (unit === PERCENT) return keyOf(path.slice(at));
-  }
+  if (length <= 0 || path[at] === '.' || path.includes('/', at)) return undefined;
+  if (path.includes('%', at)) return keyOf(path.slice(at));
   return length <= MAX_KEY_LENGTH ? path.slice(at) : undefined;
 }
 

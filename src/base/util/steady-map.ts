@@ -8,6 +8,24 @@ class Alias<Key, Value> {
   ) {}
 }
 
+/** Skips vacant entries and aliases. A generator would double the time of an iteration. */
+class Values<Key, Value> extends Iterator<Value, undefined> {
+  readonly #all: Iterator<Value | Alias<Key, Value> | undefined>;
+
+  constructor(all: Iterator<Value | Alias<Key, Value> | undefined>) {
+    super();
+    this.#all = all;
+  }
+
+  override next(): IteratorResult<Value, undefined> {
+    for (;;) {
+      const next = this.#all.next();
+      if (next.done || (next.value !== undefined && !(next.value instanceof Alias)))
+        return next as IteratorResult<Value>;
+    }
+  }
+}
+
 interface SteadyMapOptions {
   /** If false, a key that returns can take its old position, which saves time and memory. */
   readonly isOrdered?: boolean;
@@ -123,8 +141,8 @@ export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
     for (const [key] of this) yield key;
   }
 
-  *values(): Generator<Value, undefined> {
-    for (const value of this.#map.values()) if (value !== undefined && !(value instanceof Alias)) yield value;
+  values(): IteratorObject<Value, undefined> {
+    return new Values(this.#map.values());
   }
 }
 

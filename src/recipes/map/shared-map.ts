@@ -233,8 +233,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   }
 
   /** The keys with their values, in the order of {@link keys}. */
-  *entries(): ReturnType<Map<string, T>['entries']> {
-    yield* this.#contents.entries();
+  entries(): ReturnType<Map<string, T>['entries']> {
+    return this.#contents.entries();
   }
 
   /** The same as {@link entries}. */
