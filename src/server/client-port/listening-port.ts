@@ -13,7 +13,8 @@ export class ListeningPort {
   #failed: ((error: Error) => void) | null = null;
   #opened: () => void = () => {};
   #listener: Listener | null = null;
-  /** The port of the listener. */
+  /** The address for which the listener was opened, and its port. */
+  #bound: PortAddress | undefined;
   #boundPort = 0;
   /** Cancels opening the port. Null if no attempt is in progress. */
   #cancelOpen: (() => void) | null = null;
@@ -45,10 +46,14 @@ export class ListeningPort {
 
   /** Opens the new port and then closes the old one. Existing connections are unaffected. */
   move(host: string, port: number): void {
-    this.#address = { ...this.#address, host, port };
+    const known = [this.#address, this.#bound].find((address) => address?.host === host && address.port === port);
+    if (known === this.#address) return;
+    this.#address = known ?? { ...this.#address, host, port };
     if (this.#failed === null || this.#closed !== null) return;
     this.#cancelOpen?.();
-    this.#listen();
+    this.#cancelOpen = null;
+    // A second listener at the address of the open one would wait for its port forever.
+    if (known === undefined) this.#listen();
   }
 
   /** Opens the port at the current address, in place of the one that is open. */
@@ -63,6 +68,7 @@ export class ListeningPort {
       if (listener !== undefined) {
         this.#listener?.close(() => {});
         this.#listener = listener;
+        this.#bound = address;
         this.#boundPort = port;
       }
       if (this.#closed !== null) this.#closeListener(this.#closed);
