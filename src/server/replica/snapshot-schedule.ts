@@ -37,6 +37,8 @@ export class SnapshotSchedule {
   /** Set while a snapshot is written that spares the next start a larger tree. */
   #isShrinking = false;
   #onIdle: (() => void) | undefined;
+  /** The storage is being closed, which cancels a snapshot or a purge. That is no failure. */
+  #isFinished = false;
   last: WrittenSnapshot | null = null;
   readonly #options: ResolvedOptions;
   readonly #open: () => SnapshotSource;
@@ -105,14 +107,15 @@ export class SnapshotSchedule {
 
   /** Calls `done` when no snapshot of a shrunk tree is being written, or after a short time. */
   finish(done: () => void): void {
-    if (!this.#isShrinking) return done();
     const timer = new Timer(this.#options.clock);
     this.#onIdle = () => {
       this.#onIdle = undefined;
+      this.#isFinished = true;
       timer.clear();
       done();
     };
-    timer.set(STOP_PATIENCE, this.#onIdle);
+    if (this.#isShrinking) timer.set(STOP_PATIENCE, this.#onIdle);
+    else this.#onIdle();
   }
 
   /** The deleted data outweighs what is left, so these snapshots at most double the bytes written. */
@@ -134,7 +137,7 @@ export class SnapshotSchedule {
     this.#since = 0;
     this.#due = this.#randomThresholds();
     const end = (what: string) => (error: Error | null) => {
-      if (error !== null) logger('warn', `${what} failed: ${error.message}`, { server: id });
+      if (error !== null && !this.#isFinished) logger('warn', `${what} failed: ${error.message}`, { server: id });
       return error === null;
     };
     const saved = end('writing a snapshot');
