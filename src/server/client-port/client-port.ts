@@ -143,7 +143,10 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.#configuredAddress = client;
     // The first configured address might only be another spelling of the current one.
     if (before === undefined && client.port === this.clientPort) return;
-    this.#plain?.move(client.host === '0.0.0.0' ? '::' : client.host, client.port);
+    const { plain, needsLoopback } = this.#port;
+    if (plain === null) return;
+    const host = needsLoopback && !isLoopback(client.host) ? plain.host : client.host;
+    this.#plain?.move(host === '0.0.0.0' ? '::' : host, client.port);
   }
 
   get clientPort(): number | undefined {

@@ -23,6 +23,7 @@ import type { Transport } from '../../seams/transport.ts';
 import { isEnsembleId } from '../../zab/identity.ts';
 import { type ResolvedServer, resolveServers } from '../membership/resolve-servers.ts';
 import { type ResolvedAuth, resolveAuth } from './auth.ts';
+import { clientGap } from './credentials.ts';
 import { FORMS, type Form } from './forms.ts';
 import { checkedClock, SEAM_METHODS } from './seams.ts';
 import { type ValuesOf, valuesOf } from './setting.ts';
@@ -84,6 +85,8 @@ export interface PortAddress {
 /** The client port options. Without an address the server opens no client port. */
 export interface ResolvedPort extends ValuesOf<typeof CLIENT_PORT_SETTINGS> {
   readonly plain: PortAddress | null;
+  /** Whether `plain` must stay on loopback, because it has no credentials. */
+  readonly needsLoopback: boolean;
   /** For clients that connect over TLS. */
   readonly secure: PortAddress | null;
   /** Infinity: no limit. */
@@ -206,6 +209,7 @@ function resolvePort(options: PortableNodeOptions, secrets: readonly string[]): 
       plain === null || secrets.length === 0
         ? plain
         : { ...plain, sockets: withSecrets(plain.sockets, { scope: CLIENT_SCOPE, secrets }) },
+    needsLoopback: !options.insecure && clientGap(options) !== undefined,
     secure: resolveAddress(options, 'secureClientPort', 'secureClientHost', 'secureSockets'),
     maxClientCnxns: settings.maxClientCnxns || Number.POSITIVE_INFINITY,
     maxCnxns: settings.maxCnxns || Number.POSITIVE_INFINITY,

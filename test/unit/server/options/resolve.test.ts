@@ -188,6 +188,7 @@ test('the client port has defaults', () => {
   const { port } = resolveOptions(nodeOptions({ clientPort: 2181, sockets }));
   expect(port).toEqual({
     plain: { host: '::', port: 2181, sockets },
+    needsLoopback: true,
     secure: null,
     maxClientCnxns: 60,
     maxCnxns: Number.POSITIVE_INFINITY,
