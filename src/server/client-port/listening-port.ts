@@ -13,8 +13,7 @@ export class ListeningPort {
   #failed: ((error: Error) => void) | null = null;
   #opened: () => void = () => {};
   #listener: Listener | null = null;
-  /** The address for which the listener was opened, and its port. */
-  #bound: PortAddress | undefined;
+  /** The port of the last listener, or 0 before the first. */
   #boundPort = 0;
   /** Cancels opening the port. Null if no attempt is in progress. */
   #cancelOpen: (() => void) | null = null;
@@ -46,21 +45,20 @@ export class ListeningPort {
 
   /** Opens the new port and then closes the old one. Existing connections are unaffected. */
   move(host: string, port: number): void {
-    const known = [this.#address, this.#bound].find((address) => address?.host === host && address.port === port);
-    if (known === this.#address) return;
-    this.#address = known ?? { ...this.#address, host, port };
+    if (host === this.#address.host && port === this.#address.port) return;
+    this.#address = { ...this.#address, host, port };
     if (this.#failed === null || this.#closed !== null) return;
     this.#cancelOpen?.();
-    this.#cancelOpen = null;
-    // A second listener at the address of the open one would wait for its port forever.
-    if (known === undefined) this.#listen();
+    // With the same port number, the old listener can occupy the new address, so it closes first.
+    if (port === this.#boundPort) this.#closeListener(() => {});
+    this.#listen();
   }
 
   /** Opens the port at the current address, in place of the one that is open. */
   #listen(): void {
     const { clock, logger, initTime, electionPortBindRetry } = this.#options;
     const address = this.#address;
-    const isFirst = this.#listener === null;
+    const isFirst = this.#boundPort === 0;
     const opened = (error: Error | null, listener?: Listener, _addresses?: readonly string[], port = 0) => {
       // The address has changed again.
       if (address !== this.#address) return listener?.close(() => {});
@@ -68,7 +66,6 @@ export class ListeningPort {
       if (listener !== undefined) {
         this.#listener?.close(() => {});
         this.#listener = listener;
-        this.#bound = address;
         this.#boundPort = port;
       }
       if (this.#closed !== null) this.#closeListener(this.#closed);
