@@ -13,6 +13,7 @@ export const QUEUE = Object.freeze({
   delayed: 'delayed',
   deadLetters: 'set-aside',
   marks: 'marks',
+  consumers: 'consumers',
 });
 
 /** The children of a queue's `marks`. A generation has its number after this prefix. */
@@ -20,10 +21,10 @@ export const QUEUE_MARKS = Object.freeze({ failures: 'failures', ids: 'ids', tag
 export const GENERATION_PREFIX = 'generation-';
 
 /**
- * The name of an element, with its due time, delay, priority, attempts and sequence number. That number can be negative
- * where the counter reaches its ceiling.
+ * The name of an element, with the hash of its ordering key, its due time, delay, priority, attempts and sequence
+ * number. That number can be negative where the counter reaches its ceiling.
  */
-export const ELEMENT_NAME = /^(?:entry|due-(\d{15})-(\d+))-(\d{3})-(0*(?=\d{10}$|-)|)(-?\d+)$/;
+export const ELEMENT_NAME = /^(key-[\da-f]{16}-|)(?:entry|due-(\d{15})-(\d+))-(\d{3})-(0*(?=\d{10}$|-)|)(-?\d+)$/;
 
 /** The child of a map that has everything but its entries, and the prefix of the deletion counters in it. */
 export const MAP_INTERNALS = '.map';

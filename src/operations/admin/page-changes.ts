@@ -5,7 +5,7 @@ import type { Id } from '../../base/model/records.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
-import { checkedId, discardDeadLetter, retryDeadLetter } from '../../recipes/queues/dead-letters.ts';
+import { discardDeadLetter, retryDeadLetter } from '../../recipes/queues/dead-letters.ts';
 import { parentsOf } from '../../recipes/queues/layout.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import { PageError } from './page-error.ts';
@@ -91,8 +91,7 @@ async function applyChange(change: Change, session: Session, signal: AbortSignal
     case 'discard': {
       const context = { session, parents: parentsOf(checkedPath(path)), clock: clockOf(session) };
       const settle = change.kind === 'retry' ? retryDeadLetter : discardDeadLetter;
-      if (!(await settle(context, checkedId(change.id, path), signal)))
-        throw new PageError(404, 'The dead letter no longer exists.');
+      if (!(await settle(context, change.id, signal))) throw new PageError(404, 'The dead letter no longer exists.');
       // Wait for the deletion of the dead letter's failure record, which runs in the background.
       await session.sync().catch(() => {});
       return path;

@@ -8,6 +8,7 @@ import { lookupsIn, type QueueStep, withHeld } from '../queues/transacted.ts';
 import { queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import type { Answer } from '../runtime/writer/write-call.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import { CallDivision, type CallGroup, type KeyedCall } from './division.ts';
 import { Draft, type Journal, type KeyUse, type MapParts } from './draft.ts';
 import type { Footprint } from './footprint.ts';
@@ -83,6 +84,8 @@ export class Attempt implements Journal {
     this.steps.push({ queue, batch });
     this.bytes += bytesOf(parents, batch);
     if (batch.id !== undefined) this.footprint?.write(indexPath(parents, batch.id.id));
+    // The transactions that put with one ordering key share a lane, and so keep their order.
+    if (batch.line !== '') this.footprint?.write(childPath(parents.entries, batch.line));
     if (limit === Number.POSITIVE_INFINITY) return;
     this.footprint?.read(parents.entries, queueUnder(parents.marks));
     this.footprint?.write(parents.entries);

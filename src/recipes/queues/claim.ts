@@ -11,7 +11,7 @@ import { hasCode, retried, synced } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
-import { childPath } from '../runtime/znodes/own-znode.ts';
+import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { attemptsIn, refund, refundsIn } from './attempt-count.ts';
 import type { QueueContext } from './context.ts';
 import { learnTime } from './delays.ts';
@@ -20,9 +20,9 @@ import { writeElement } from './element-writes.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
 import { createQueueParent, endGenerations } from './generation.ts';
 import { type Link, link, linkAt, ownLink, unlink } from './ids.ts';
-import { deadLetterName, delayedPrefix, type ElementName, entryPrefix, isMissing } from './layout.ts';
+import { deadLetterName, delayedPrefix, type ElementName, isMissing } from './layout.ts';
 import { arrivals } from './moves.ts';
-import { numbered, reserveNumbers } from './numbers.ts';
+import { payloadOf } from './ordering-keys.ts';
 import { deleteClaim } from './releases.ts';
 
 /** The operations that recreate an element elsewhere. */
@@ -50,7 +50,10 @@ export class Claim implements Holder {
   readonly token: Long;
   /** Of the element. */
   readonly czxid: Long;
+  /** The data of its znode, and the encoded value in that. */
   readonly data: Uint8Array | null;
+  readonly payload: Uint8Array;
+  readonly orderingKey: string | undefined;
   /** The attempts before this claim. */
   readonly attempts: number;
   /** The refunds since the element last moved. */
@@ -76,6 +79,7 @@ export class Claim implements Holder {
     this.entry = entry;
     this.token = token;
     this.data = element.data;
+    ({ data: this.payload, orderingKey: this.orderingKey } = payloadOf(entry, this.data));
     this.attempts = entry.attempts + attemptsIn(element.stat) - Number(isCounted);
     this.refunds = refundsIn(element.stat);
     this.isPrepaid = isCounted;
@@ -199,40 +203,29 @@ export class Claim implements Holder {
     return true;
   }
 
-  /** Makes the element available again after `delay` ms, after the others of its priority. */
+  /** Makes the element available again after `delay` ms, after the others of its priority, but first in its line. */
   delay(delay: number, attempts: number): Promise<void> {
     const { context, data } = this;
+    const { line, priority } = this.entry;
     return this.#move(async (signal) => {
       await learnTime(context, signal);
-      const name = delayedPrefix(timeOf(context).bound('most'), delay, this.entry.priority, attempts);
-      const prefix = childPath(context.parents.delayed, name);
+      const name = delayedPrefix(timeOf(context).bound('most'), delay, priority, attempts);
+      const prefix = childPath(line === '' ? context.parents.delayed : context.parents.entries, line + name);
       return arrivals(context, [{ from: this.path, prefix, data, id: this.#link }], signal);
     });
   }
 
-  /** Moves the element to the dead letters. Resolves to its new name. */
-  async setAside(signal?: AbortSignal): Promise<string> {
-    const { deadLetters } = this.context.parents;
-    let name = '';
-    await this.#move(async (planning) => {
-      // The name of a sequential create would be lost with its reply.
-      name = numbered(entryPrefix(this.entry.priority), await reserveNumbers(this.context, deadLetters, 1, planning));
-      return this.#deadLetterAs(name);
-    }, signal);
-    return name;
-  }
-
   /** Moves the element to the dead letters with a record of its failure. Resolves to its new name. */
-  async deadLetter(failure: Failure): Promise<string> {
-    const name = deadLetterName(this.entry.priority, this.token.toString(), this.#position);
+  async deadLetter(failure: Failure, signal?: AbortSignal): Promise<string> {
+    const name = deadLetterName(this.entry, this.token.toString(), this.#position);
     try {
-      await this.#move(() => [...this.#deadLetterAs(name), failureRecord(this.context.parents, name, failure)]);
+      await this.#move(() => [...this.#deadLetterAs(name), failureRecord(this.context.parents, name, failure)], signal);
     } catch (error) {
       const lacksRoom = isTooLarge(error) || hasCode(error, 'QUOTA_EXCEEDED');
-      if (lacksRoom && failure.stack !== undefined) return this.deadLetter({ ...failure, stack: undefined });
+      if (lacksRoom && failure.stack !== undefined) return this.deadLetter({ ...failure, stack: undefined }, signal);
       // Without room for the record the element must still move, or it would stop every worker that takes it.
       if (!hasCode(error, 'QUOTA_EXCEEDED')) throw error;
-      await this.#move(() => this.#deadLetterAs(name));
+      await this.#move(() => this.#deadLetterAs(name), signal);
     }
     sweepFailures(this.context).catch(() => {});
     return name;
@@ -257,7 +250,12 @@ export class Claim implements Holder {
   #move(creates: Creates, signal?: AbortSignal): Promise<void> {
     // Producers with a limit count the children of two parents in separate reads. This write makes them recount.
     const recount: MultiOperation = { type: 'setData', path: this.context.parents.entries, data: null };
-    const plan: Creates = async (planning) => [...this.#deletions, ...(await creates(planning)), recount];
+    const plan: Creates = async (planning) => {
+      const created = await creates(planning);
+      // A view of a line must never lack its head (lines.ts). Otherwise the deletions make room in a quota.
+      const staysInLine = split(created[0].path)[0] === this.context.parents.entries;
+      return staysInLine ? [...created, ...this.#deletions, recount] : [...this.#deletions, ...created, recount];
+    };
     return this.removing(writeElement(this.context, { key: this.path, claim: this, plan }, signal));
   }
 

@@ -1,28 +1,29 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { show } from '../../base/validation/values.ts';
-import { badArgument } from '../../client/session/arguments.ts';
 import { synced } from '../runtime/retry.ts';
-import { childPath } from '../runtime/znodes/own-znode.ts';
+import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 import { writeElement } from './element-writes.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
-import { linkAt, namesOf, ownLink, statOf, unlink } from './ids.ts';
+import { inspectId, linkAt, namesOf, ownLink, statOf, unlink } from './ids.ts';
 import { type ElementName, entryOf } from './layout.ts';
-import { enqueueAll } from './moves.ts';
+import { enqueueAll, inBatches, type Move, planEnqueue } from './moves.ts';
+import { payloadOf } from './ordering-keys.ts';
 
 /** An element that was dead-lettered by a worker, by `setAside()`, or because the codec could not decode it. */
 export interface DeadLetter<T> {
-  /** The id to pass to `retry` and `discard`. */
+  /** `retry` and `discard` take this id or `callerId`. */
   readonly id: string;
   /** The `id` that the element was put with. */
   readonly callerId?: string;
+  /** The `orderingKey` that the element was put with. */
+  readonly orderingKey?: string;
   /** Undefined if the codec cannot decode the element. */
   readonly value: T | undefined;
   readonly data: Uint8Array;
-  /** The number of attempts that workers started. 0 after `setAside()`. */
+  /** The number of attempts that workers started. */
   readonly attempts: number;
-  /** The message of the last error, up to 1000 characters. Undefined after `setAside()`. */
+  /** The message of the last error or the reason of `setAside`, up to 1000 characters. Undefined without a reason. */
   readonly error: string | undefined;
   /** The stack of that error, up to 1000 characters. It is absent if the error had none, and in a simulation. */
   readonly stack?: string;
@@ -33,13 +34,6 @@ export interface DeadLetter<T> {
 /** How many dead letters are read or moved at a time. */
 export const PAGE = 32;
 
-/** The element that an id names. Throws BAD_ARGUMENTS. */
-export function checkedId(id: string, path: string): ElementName {
-  const entry = typeof id === 'string' ? entryOf(id) : undefined;
-  if (entry === undefined) throw badArgument(`the id must be that of a dead letter, not ${show(id)}`, path);
-  return entry;
-}
-
 /** The dead letters, by priority and then by number. */
 export async function listDeadLetters({ session, parents }: QueueContext, signal: AbortSignal): Promise<ElementName[]> {
   const entries = (await namesIn(session, parents.deadLetters, signal)).flatMap((name) => entryOf(name) ?? []);
@@ -49,63 +43,86 @@ export async function listDeadLetters({ session, parents }: QueueContext, signal
 /** Undefined if it is gone. */
 export async function readDeadLetter(
   context: QueueContext,
-  id: string,
+  entry: ElementName,
   signal: AbortSignal,
 ): Promise<Omit<DeadLetter<never>, 'value'> | undefined> {
   const { session, parents } = context;
-  const path = childPath(parents.deadLetters, id);
+  const path = childPath(parents.deadLetters, entry.name);
   const [failure, znode, link] = await Promise.all([
-    readFailure(context, id, signal),
+    readFailure(context, entry.name, signal),
     dataAt(session, path, signal),
     linkAt(context, path, signal),
   ]);
   if (znode === undefined) return undefined;
+  const { orderingKey, data } = payloadOf(entry, znode.data);
   return {
-    ...namesOf(id, ownLink(link, znode.stat.czxid)?.id),
-    data: znode.data ?? new Uint8Array(),
+    ...namesOf(entry.name, { callerId: ownLink(link, znode.stat.czxid)?.id, orderingKey }),
+    data,
     ...(failure ?? { attempts: 0, error: undefined }),
     time: new Date(znode.stat.ctime),
   };
 }
 
-/** Resolves to false if it is gone. */
-export async function retryDeadLetter(
-  context: QueueContext,
-  { name, priority }: ElementName,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const from = childPath(context.parents.deadLetters, name);
-  const wasThere = await enqueueAll(context, [{ from, entry: { priority, attempts: 0 } }], signal);
-  if (wasThere) forgetFailure(context, name);
-  return wasThere;
-}
+const moveOf = ({ parents }: QueueContext, entry: ElementName): Move => ({
+  from: childPath(parents.deadLetters, entry.name),
+  entry: { ...entry, attempts: 0 },
+});
 
-/** Resolves to the number of dead letters. */
+/** Resolves to false if there is no such dead letter. */
+export const retryDeadLetter = (context: QueueContext, id: string, signal: AbortSignal): Promise<boolean> =>
+  endDeadLetter(context, id, signal, (entry, planning) => planEnqueue(context, [moveOf(context, entry)], planning));
+
+/** Resolves to the number of dead letters. One batch moves after another, so that they keep their order. */
 export async function retryDeadLetters(context: QueueContext, signal: AbortSignal): Promise<number> {
   await synced(context.session, context.parents.deadLetters, signal);
   const entries = await listDeadLetters(context, signal);
-  // Move the first one alone: it might have to create parents, and the others would overtake it.
-  for (let from = 0, to = 1; from < entries.length; from = to, to += PAGE) {
-    await Promise.all(entries.slice(from, to).map((entry) => retryDeadLetter(context, entry, signal)));
+  for (let from = 0; from < entries.length; from += PAGE) {
+    const page = entries.slice(from, from + PAGE);
+    const moves = page.map((entry) => moveOf(context, entry));
+    for (const batch of await inBatches(context, moves, signal)) await enqueueAll(context, batch, signal);
+    for (const { name } of page) forgetFailure(context, name);
   }
   sweepFailures(context).catch(() => {});
   return entries.length;
 }
 
-/** Resolves to false if it is gone. */
-export async function discardDeadLetter(
-  context: QueueContext,
-  { name }: ElementName,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const path = childPath(context.parents.deadLetters, name);
-  const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
+/** Resolves to false if there is no such dead letter. */
+export const discardDeadLetter = (context: QueueContext, id: string, signal: AbortSignal): Promise<boolean> =>
+  endDeadLetter(context, id, signal, async ({ name }, planning) => {
+    const path = childPath(context.parents.deadLetters, name);
     const [stat, found] = await Promise.all([statOf(context, path, planning), linkAt(context, path, planning)]);
     return stat === null
       ? []
       : [{ type: 'delete', path }, ...unlink(context.parents, ownLink(found, stat.czxid), path)];
+  });
+
+/** Applies the operations that delete a dead letter, and then deletes its record. */
+async function endDeadLetter(
+  context: QueueContext,
+  id: string,
+  signal: AbortSignal,
+  operationsFor: (entry: ElementName, planning: AbortSignal) => Promise<MultiOperation[]>,
+): Promise<boolean> {
+  let entry: ElementName | undefined;
+  const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
+    entry = await findDeadLetter(context, id, planning);
+    return entry === undefined ? [] : operationsFor(entry, planning);
   };
-  const wasThere = await writeElement(context, { key: path, plan }, signal);
-  if (wasThere) forgetFailure(context, name);
+  const wasThere = await writeElement(context, { key: `id ${id}`, plan }, signal);
+  if (wasThere) forgetFailure(context, entry!.name);
   return wasThere;
+}
+
+/** The dead letter that has this name, or else the one that was put with this id. */
+async function findDeadLetter(
+  context: QueueContext,
+  id: string,
+  signal: AbortSignal,
+): Promise<ElementName | undefined> {
+  const { deadLetters } = context.parents;
+  const named = entryOf(id);
+  if (named !== undefined && (await statOf(context, childPath(deadLetters, id), signal)) !== null) return named;
+  const element = (await inspectId(context, id, signal)).link?.element;
+  const [directory, name] = element === undefined ? [] : split(element);
+  return directory === deadLetters ? entryOf(name!) : undefined;
 }

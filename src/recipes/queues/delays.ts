@@ -57,6 +57,7 @@ async function readTime(context: QueueContext, signal: AbortSignal | undefined):
 export class Delays {
   readonly listing: ChildCache;
   readonly #context: QueueContext;
+  readonly #resume: (entry: ElementName) => void;
   readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a.entry, b.entry));
   /** The monotonic clock minus the ensemble's time. */
   #offset: number;
@@ -65,17 +66,26 @@ export class Delays {
   /** Whether `entries` rejected an element because its sequence counter is exhausted. */
   #isBlocked = false;
 
-  constructor(context: QueueContext) {
-    const { clock, parents } = context;
+  /** `resume` takes a due element with an ordering key, which is in `entries` already. */
+  constructor(context: QueueContext, resume: (entry: ElementName) => void) {
     this.#context = context;
+    this.#resume = resume;
     this.#offset = this.#currentOffset;
-    this.listing = new ChildCache(context, parents.delayed, {
+    this.listing = new ChildCache(context, context.parents.delayed, {
       added: (name) => {
         const entry = entryOf(name);
-        if (entry !== undefined) this.#schedule(entry, clock.now());
+        if (entry?.line === '') this.add(entry);
       },
-      removed: (name) => this.#waiting.remove(name),
+      removed: (name) => this.remove(name),
     });
+  }
+
+  add(entry: ElementName): void {
+    this.#schedule(entry, this.#context.clock.now());
+  }
+
+  remove(name: string): void {
+    this.#waiting.remove(name);
   }
 
   get isEmpty(): boolean {
@@ -101,7 +111,7 @@ export class Delays {
     return Math.abs(this.#currentOffset - this.#offset) > CLOCK_TOLERANCE;
   }
 
-  /** Moves listed elements that are due to `entries`. Resolves to whether there were any. */
+  /** Moves listed elements that are due to `entries`. Resolves to whether any had to move. */
   async release(signal: AbortSignal): Promise<boolean> {
     const context = this.#context;
     if (this.#waiting.top !== undefined) await learnTime(context, signal);
@@ -120,8 +130,15 @@ export class Delays {
       return this.release(signal);
     }
     this.#isBlocked = false;
-    if (due.length === 0) return false;
-    const moves = due.map(({ entry }): Move => ({ from: childPath(context.parents.delayed, entry.name), entry }));
+    const moves: Move[] = [];
+    for (const { name, entry } of due) {
+      if (entry.line === '') moves.push({ from: childPath(context.parents.delayed, name), entry });
+      else {
+        this.remove(name);
+        this.#resume(entry);
+      }
+    }
+    if (moves.length === 0) return false;
     await Promise.all((await inBatches(context, moves, signal)).map((batch) => this.#move(batch, signal)));
     return true;
   }

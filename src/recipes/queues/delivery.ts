@@ -33,6 +33,8 @@ export interface Delivery<T> extends Hold {
   readonly id: string;
   /** The `id` that the element was put with. */
   readonly callerId?: string;
+  /** The `orderingKey` that the element was put with. */
+  readonly orderingKey?: string;
   /**
    * Acknowledges and removes the element. `operations` run in the same transaction, so they are applied exactly once
    * per element, however often it is delivered. If one of them fails, this rejects with its error and the consumer
@@ -40,10 +42,13 @@ export interface Delivery<T> extends Hold {
    * delivery. It also completes an element whose `signal` is aborted, unless the element is `lost`.
    */
   done(operations?: readonly MultiOperation[]): Promise<void>;
-  /** Returns the element to its position. With a `delay` in ms it is redelivered later, after the others. */
+  /** Returns the element to its position. With a `delay` in ms it is redelivered later, after the others, but before those of its ordering key. */
   release(options?: { readonly delay?: number | undefined }): Promise<void>;
-  /** Moves the element to the dead letters. `Queue.retry` and `Queue.restore` put it back. */
-  setAside(): Promise<void>;
+  /**
+   * Moves the element to the dead letters without further attempts. `reason`, a text or an error, becomes the dead
+   * letter's `error`. `Queue.retry` and `Queue.restore` put it back.
+   */
+  setAside(reason?: unknown): Promise<void>;
 }
 
 /** Runs a write whose outcome the caller must know. It is cancelled when {@link awaitRecord} stops waiting. */
@@ -74,7 +79,7 @@ export interface Completion extends Fence {
 }
 
 /** Moves a claimed element to the dead letters, and reports it. */
-export type SetAside = (claim: Claim, signal: AbortSignal) => Promise<void>;
+export type SetAside = (claim: Claim, reason: unknown, signal: AbortSignal) => Promise<void>;
 
 export class ElementDelivery<T> implements Delivery<T> {
   readonly value: T;
@@ -154,6 +159,10 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#claim.callerId;
   }
 
+  get orderingKey(): string | undefined {
+    return this.#claim.orderingKey;
+  }
+
   get signal(): AbortSignal {
     this.#hasSharedSignal = true;
     this.#claim.watch();
@@ -226,11 +235,9 @@ export class ElementDelivery<T> implements Delivery<T> {
   }
 
   async setAside(reason?: unknown): Promise<void> {
-    if (reason !== undefined)
-      throw badArgument('setAside takes no argument: to record an error, throw it from the handler of work');
     return this.#end(() => {
       this.#relinquish();
-      return awaitOutcome(this.#claim, this.#stop, (signal) => this.#setAside(this.#claim, signal));
+      return awaitOutcome(this.#claim, this.#stop, (signal) => this.#setAside(this.#claim, reason, signal));
     });
   }
 

@@ -1,6 +1,8 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { messageOf } from '../../base/util/exceptions.ts';
+import type { Clock } from '../../seams/clock.ts';
 import { retried } from '../runtime/retry.ts';
+import { storedStackOf } from '../runtime/stacks.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
 import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
 import { fieldsIn } from '../values/records.ts';
@@ -13,8 +15,8 @@ import { failuresOf, type QueueParents } from './layout.ts';
 export interface Failure {
   /** The number of attempts that workers started. */
   readonly attempts: number;
-  /** The message of the last error, and those of its causes. */
-  readonly error: string;
+  /** The message of the last error, and those of its causes. Undefined after `setAside()` without a reason. */
+  readonly error: string | undefined;
   /** The start of that error's stack. */
   readonly stack?: string;
 }
@@ -25,6 +27,10 @@ const MAX_MESSAGE = 1000;
 export function failure(attempts: number, error: unknown, stack?: string): Failure {
   return { attempts, error: messageOf(error).slice(0, MAX_MESSAGE), stack };
 }
+
+/** The failure of a consumer that gives an element up, with or without a `reason`. */
+export const givenUp = (attempts: number, reason: unknown, clock: Clock): Failure =>
+  reason === undefined ? { attempts, error: undefined } : failure(attempts, reason, storedStackOf(reason, clock));
 
 export const failureRecord = (parents: QueueParents, name: string, why: Failure): MultiOperation => ({
   type: 'create',
@@ -45,7 +51,7 @@ export async function readFailure(
 /** Undefined if the record is corrupt. */
 export function parseFailure(record: string): Failure | undefined {
   const { attempts, error, stack } = fieldsIn(record);
-  if (typeof attempts !== 'number' || typeof error !== 'string') return undefined;
+  if (typeof attempts !== 'number' || !(error === undefined || typeof error === 'string')) return undefined;
   return typeof stack === 'string' ? { attempts, error, stack } : { attempts, error };
 }
 

@@ -43,8 +43,12 @@ export interface IdState {
 /** How events and dead letters identify an element. */
 export const namesOf = (
   id: string,
-  callerId: string | undefined,
-): { readonly id: string; readonly callerId?: string } => (callerId === undefined ? { id } : { id, callerId });
+  { callerId, orderingKey }: Record<'callerId' | 'orderingKey', string | undefined>,
+): { readonly id: string; readonly callerId?: string; readonly orderingKey?: string } => ({
+  id,
+  ...(callerId !== undefined && { callerId }),
+  ...(orderingKey !== undefined && { orderingKey }),
+});
 
 /** How a log line identifies an element. */
 export const forLog = (name: string, callerId: string | undefined): string =>

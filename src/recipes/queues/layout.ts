@@ -32,7 +32,7 @@ export const parentsOf = (path: string): QueueParents => ({
   delayed: childPath(path, QUEUE.delayed),
   deadLetters: childPath(path, QUEUE.deadLetters),
   marks: childPath(path, QUEUE.marks),
-  consumers: childPath(path, 'consumers'),
+  consumers: childPath(path, QUEUE.consumers),
   producers: childPath(path, 'producers'),
 });
 
@@ -46,16 +46,20 @@ export const tagsOf = ({ marks }: QueueParents): string => childPath(marks, QUEU
 /** An element as its name describes it. */
 export interface ElementName {
   readonly name: string;
+  /** The start of the name, which the elements of one ordering key share (lines.ts). Empty without a key. */
+  readonly line: string;
   /** From 0 (highest) to 999. */
   readonly priority: number;
   readonly sequence: number;
   /** The number of attempts before the element got this name. Meaningless in `set-aside`. */
   readonly attempts: number;
-  /** When the element is due by its producer's clock, in ms since the Unix epoch. 0 for an element in `entries`. */
+  /** When the element is due by its producer's clock, in ms since the Unix epoch. 0 if it is not delayed. */
   readonly due: number;
   /** The element's delay, in ms. */
   readonly delay: number;
 }
+
+export const KEY_PREFIX = 'key-';
 
 const digits = (value: number, length: number): string => String(value).padStart(length, '0');
 
@@ -75,16 +79,17 @@ export const delayedPrefix = (now: number, delay: number, priority: number, atte
  * A dead letter is numbered by the zxid of its claim and its position in that transaction, because its record needs the
  * name in the transaction that creates it.
  */
-export const deadLetterName = (priority: number, zxid: string, position: number): string =>
-  entryPrefix(priority) + zxid.padStart(20, '0') + digits(position, 2);
+export const deadLetterName = ({ line, priority }: ElementName, zxid: string, position: number): string =>
+  line + entryPrefix(priority) + zxid.padStart(20, '0') + digits(position, 2);
 
 /** Undefined for a znode that is not an element. */
 export function entryOf(name: string): ElementName | undefined {
   const match = ELEMENT_NAME.exec(name);
   if (match === null) return undefined;
-  const [, due = 0, delay = 0, priority, zeros, sequence] = match;
+  const [, line, due = 0, delay = 0, priority, zeros, sequence] = match;
   return {
     name,
+    line,
     due: Number(due),
     delay: Number(delay),
     priority: Number(priority),
@@ -92,6 +97,9 @@ export function entryOf(name: string): ElementName | undefined {
     sequence: Number(sequence),
   };
 }
+
+/** Whether the element with this name has an ordering key. */
+export const hasKey = (name: string): boolean => name.startsWith(KEY_PREFIX);
 
 /** The order in which elements are taken. The difference has 32 bits, so that negative numbers come last. */
 export const byTurn = (a: ElementName, b: ElementName): number =>

@@ -18,7 +18,7 @@ interface Departure {
 /** A move to `entries`. */
 export interface Move {
   readonly from: string;
-  readonly entry: Pick<ElementName, 'priority' | 'attempts'>;
+  readonly entry: Pick<ElementName, 'line' | 'priority' | 'attempts'>;
 }
 
 /**
@@ -44,21 +44,26 @@ export async function arrivals(
  * Moves the elements that exist to `entries`, after the others of their priority, in one transaction. Resolves to false
  * if none exists.
  */
-export function enqueueAll(context: QueueContext, moves: readonly Move[], signal: AbortSignal): Promise<boolean> {
-  const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
-    const znodes = await Promise.all(moves.map(({ from }) => read(context, from, planning)));
-    // A tag is as old as its element, so this later read cannot miss it.
-    const tags = await statOf(context, tagsOf(context.parents), planning);
-    const links = tags?.numChildren ? await Promise.all(moves.map(({ from }) => linkAt(context, from, planning))) : [];
-    const elements = moves.flatMap(({ from, entry: { priority, attempts } }, i) => {
-      const znode = znodes[i];
-      const prefix = childPath(context.parents.entries, entryPrefix(priority, attempts));
-      return znode === undefined ? [] : { from, prefix, data: znode.data, id: ownLink(links[i], znode.stat.czxid) };
-    });
-    const deletions = elements.map(({ from }): MultiOperation => ({ type: 'delete', path: from }));
-    return [...deletions, ...(await arrivals(context, elements, planning))];
-  };
-  return writeElement(context, { key: moves[0].from, plan }, signal);
+export const enqueueAll = (context: QueueContext, moves: readonly Move[], signal: AbortSignal): Promise<boolean> =>
+  writeElement(context, { key: moves[0].from, plan: (planning) => planEnqueue(context, moves, planning) }, signal);
+
+/** The operations of {@link enqueueAll}. */
+export async function planEnqueue(
+  context: QueueContext,
+  moves: readonly Move[],
+  signal: AbortSignal,
+): Promise<MultiOperation[]> {
+  const znodes = await Promise.all(moves.map(({ from }) => read(context, from, signal)));
+  // A tag is as old as its element, so this later read cannot miss it.
+  const tags = await statOf(context, tagsOf(context.parents), signal);
+  const links = tags?.numChildren ? await Promise.all(moves.map(({ from }) => linkAt(context, from, signal))) : [];
+  const elements = moves.flatMap(({ from, entry: { line, priority, attempts } }, i) => {
+    const znode = znodes[i];
+    const prefix = childPath(context.parents.entries, line + entryPrefix(priority, attempts));
+    return znode === undefined ? [] : { from, prefix, data: znode.data, id: ownLink(links[i], znode.stat.czxid) };
+  });
+  const deletions = elements.map(({ from }): MultiOperation => ({ type: 'delete', path: from }));
+  return [...deletions, ...(await arrivals(context, elements, signal))];
 }
 
 /** Divides moves into batches that are small enough to share a transaction. */

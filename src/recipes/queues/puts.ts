@@ -12,7 +12,7 @@ import { learnTime } from './delays.ts';
 import { createQueueParent } from './generation.ts';
 import { sweepIdsIfDue } from './id-upkeep.ts';
 import { type CallerId, indexPath, inspectId, link } from './ids.ts';
-import { delayedPrefix, entryPrefix, type QueueParents } from './layout.ts';
+import { delayedPrefix, type ElementName, entryPrefix, type QueueParents } from './layout.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
 
 /* Turns puts into operations, for `Queue.put` and for `tx.put`. */
@@ -36,6 +36,7 @@ export interface Batch {
   readonly priority: number;
   /** In ms; 0 for elements that are available immediately. */
   readonly delay: number;
+  readonly line: ElementName['line'];
   /** The id of its only element. */
   readonly id?: CallerId;
   /** The paths of the elements that the same transaction completes first. They leave their ids and their room. */
@@ -77,8 +78,8 @@ export const UNBOUNDED: Capacity = { free: Number.POSITIVE_INFINITY };
 const ID_UNIT_BYTES = 6;
 
 /** The estimated size of a batch in a transaction. */
-export function bytesOf({ entries }: QueueParents, { elements, id }: Batch): number {
-  const overhead = OPERATION_BYTES + entries.length;
+export function bytesOf({ entries }: QueueParents, { elements, line, id }: Batch): number {
+  const overhead = OPERATION_BYTES + entries.length + line.length;
   const ofLink = id === undefined ? 0 : 4 * overhead + 3 * ID_UNIT_BYTES * id.id.length;
   return elements.reduce((sum, { length }) => sum + length + overhead, ofLink);
 }
@@ -176,9 +177,9 @@ async function addCreates(
     let next = isNumbered ? await reserveNumbers(context, directory, count, signal, expected) : 0;
     if (isNumbered && expected !== undefined) versionAfter = (expected + 1) | 0;
     for (const put of own) {
-      const { elements, priority, delay, id } = put.batch;
+      const { elements, priority, delay, line, id } = put.batch;
       const name = delay === 0 ? entryPrefix(priority) : delayedPrefix(timeOf(context).bound('most'), delay, priority);
-      const path = childPath(directory, name);
+      const path = childPath(directory, line + name);
       const creates = elements.map(
         (data): MultiOperation =>
           isNumbered

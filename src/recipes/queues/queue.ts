@@ -30,7 +30,6 @@ import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';
 import {
-  checkedId,
   type DeadLetter,
   discardDeadLetter,
   listDeadLetters,
@@ -40,10 +39,11 @@ import {
   retryDeadLetters,
 } from './dead-letters.ts';
 import { type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
-import { type Failure, failure } from './failures.ts';
+import { type Failure, failure, givenUp } from './failures.ts';
 import { inCallOrder } from './id-order.ts';
 import { forLog, namesOf } from './ids.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
+import { storedKey, withHeader } from './ordering-keys.ts';
 import { submitPut } from './producer.ts';
 import type { Batch, PutResult, QueuePart } from './puts.ts';
 import { Rejections } from './rejections.ts';
@@ -85,6 +85,11 @@ export interface PutOptions {
   readonly priority?: number | undefined;
   /** Delays delivery by this many ms, by the ensemble's time. @default 0 */
   readonly delay?: number | undefined;
+  /**
+   * Any string of up to 1024 characters. The elements of one key are delivered one at a time among all consumers, in
+   * the order of their puts, also when one is retried. It excludes `priority` and `delay`.
+   */
+  readonly orderingKey?: string | undefined;
 }
 
 /** Options of {@link Queue.put} for an element with an id. */
@@ -103,20 +108,34 @@ export interface QueueEvents extends RecipeEvents {
   /** An element was dead-lettered because the codec cannot decode it. See `unreadableTimeout`. */
   unreadable: [error: ZabError];
   /** A worker's attempt failed: its handler threw, timed out or was interrupted, or the element was not removed. */
-  failed: [error: unknown, element: { readonly id: string; readonly callerId?: string; readonly attempt: number }];
+  failed: [
+    error: unknown,
+    element: {
+      readonly id: string;
+      readonly callerId?: string;
+      readonly orderingKey?: string;
+      readonly attempt: number;
+    },
+  ];
   /** This consumer dead-lettered an element: after its last attempt, by `setAside()`, or because it is unreadable. */
   deadLetter: [
-    letter: { readonly id: string; readonly callerId?: string; readonly attempts: number; readonly error: string },
+    letter: {
+      readonly id: string;
+      readonly callerId?: string;
+      readonly orderingKey?: string;
+      readonly attempts: number;
+      readonly error: string;
+    },
   ];
 }
 
 /** The number of elements in each state. */
 export interface QueueCounts {
-  /** Available and claimed elements. */
+  /** Available and claimed elements, and all that have an ordering key. */
   readonly entries: number;
   /** Claimed elements. */
   readonly taken: number;
-  /** Elements that are not due yet. */
+  /** Elements without an ordering key that are not due yet. */
   readonly delayed: number;
   /** Dead letters. */
   readonly setAside: number;
@@ -127,8 +146,8 @@ const MAX_TAKE = 1000;
 
 const UNREADABLE_TIMEOUT = 5 * 60_000;
 
-/** What the event `deadLetter` says after `setAside()`, which stores no failure. */
-const SET_ASIDE: Failure = { attempts: 0, error: 'the consumer set it aside' };
+/** What the event `deadLetter` says after `setAside()` without a reason. */
+const SET_ASIDE = 'the consumer set it aside';
 
 /** The znodes of locks and of other queues are sequential. Any other child is a recipe below this one. */
 const SEQUENTIAL = /\d{10}$/;
@@ -227,15 +246,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
    * Removes the element that was put with this `id`, and frees the id. Resolves to false if there is no such element,
    * or if a consumer has claimed it.
    */
-  async remove(id: string, options?: WriteOptions): Promise<boolean> {
-    if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
-    return inCallOrder(this.#part, { id, isRemoval: true }, (earlier) => {
-      const remove = async (context: QueueContext, signal: AbortSignal): Promise<boolean> => {
-        if (earlier !== undefined) await until(signal, earlier);
-        return removeElement(context, id, signal);
-      };
-      return this.#work(options, remove, WRITE);
-    });
+  remove(id: string, options?: WriteOptions): Promise<boolean> {
+    return this.#writeById(removeElement, id, options);
   }
 
   /** Waits for an element, and takes it. */
@@ -301,8 +313,9 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
           { isIdempotent: true },
         ),
       decode: (claim) => this.#decode(claim),
-      failed: (error, { entry, callerId }, attempt) => {
-        if (this.emit('failed', error, { ...namesOf(entry.name, callerId), attempt })) return;
+      failed: (error, claim, attempt) => {
+        const { entry, callerId } = claim;
+        if (this.emit('failed', error, { ...namesOf(entry.name, claim), attempt })) return;
         warnOfException(
           this.#source,
           this.#path,
@@ -311,8 +324,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
           error,
         );
       },
-      deadLetter: async (claim, why) => this.#reportDeadLetter(claim, await claim.deadLetter(why), why),
-      setAside: this.#setAside,
+      deadLetter: (claim, why, signal) => this.#deadLetter(claim, why, signal),
     };
     const finished = delayShutdown(this.#source);
     try {
@@ -328,23 +340,24 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     for (let from = 0; from < entries.length; from += PAGE) {
       const page = entries.slice(from, from + PAGE);
       const letters = await this.#work(options, (context, signal) =>
-        Promise.all(page.map(({ name }) => readDeadLetter(context, name, signal))),
+        Promise.all(page.map((entry) => readDeadLetter(context, entry, signal))),
       );
       for (const letter of letters.filter((one) => one !== undefined))
         yield { ...letter, value: orUndefined(() => decoded(this.#codec, copyOfData(letter.data), this.#path)) };
     }
   }
 
-  /** Re-enqueues a dead letter and resets its attempt count. Resolves to false if it no longer exists. */
-  async retry(id: string, options?: WriteOptions): Promise<boolean> {
-    const entry = checkedId(id, this.#path);
-    return this.#work(options, (context, signal) => retryDeadLetter(context, entry, signal), WRITE);
+  /**
+   * Re-enqueues a dead letter and resets its attempt count. `id` is its own, or else the one that it was put with.
+   * Resolves to false if there is no such dead letter.
+   */
+  retry(id: string, options?: WriteOptions): Promise<boolean> {
+    return this.#writeById(retryDeadLetter, id, options);
   }
 
-  /** Deletes a dead letter. Resolves to false if it no longer exists. */
-  async discard(id: string, options?: WriteOptions): Promise<boolean> {
-    const entry = checkedId(id, this.#path);
-    return this.#work(options, (context, signal) => discardDeadLetter(context, entry, signal), WRITE);
+  /** Deletes a dead letter. The `id` and the result are as for {@link retry}. */
+  discard(id: string, options?: WriteOptions): Promise<boolean> {
+    return this.#writeById(discardDeadLetter, id, options);
   }
 
   /** Re-enqueues all dead letters and resets their attempt counts. Resolves to their number. */
@@ -364,9 +377,24 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     });
   }
 
+  /** Runs `write` after the session's earlier calls for this id. */
+  async #writeById(write: typeof removeElement, id: string, options: WriteOptions | undefined): Promise<boolean> {
+    if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
+    return inCallOrder(this.#part, { id, isRemoval: true }, (earlier) => {
+      const inTurn = async (context: QueueContext, signal: AbortSignal): Promise<boolean> => {
+        if (earlier !== undefined) await until(signal, earlier);
+        return write(context, id, signal);
+      };
+      return this.#work(options, inTurn, WRITE);
+    });
+  }
+
   /** Throws BAD_ARGUMENTS. */
   #batchOf(elements: readonly Input[], options: (Partial<PutWithIdOptions> & WriteOptions) | undefined): Batch {
-    const { priority = 100, delay = 0, id, keepId } = options ?? {};
+    const { priority = 100, delay = 0, id, keepId, orderingKey } = options ?? {};
+    const key = orderingKey === undefined ? undefined : storedKey(orderingKey, this.#path);
+    if (key !== undefined && (options?.priority !== undefined || options?.delay !== undefined))
+      throw badArgument('orderingKey excludes priority and delay, which would change the order', this.#path);
     if (id !== undefined && typeof id !== 'string')
       throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
     if (id === undefined && keepId !== undefined) throw badArgument('keepId requires an id', this.#path);
@@ -376,8 +404,10 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     }
     if (elements.length > this.#limit)
       throw badArgument(`${elements.length} elements exceed the limit of ${this.#limit}`, this.#path);
+    const values = elements.map((element) => encoded(this.#codec, element, this.#path));
     return {
-      elements: elements.map((element) => encoded(this.#codec, element, this.#path)),
+      elements: key === undefined ? values : values.map((value) => withHeader(key, value)),
+      line: key?.line ?? '',
       priority,
       delay: checkedDelay(delay),
       id: id === undefined ? undefined : { id: checkedLength('an id', id), keep: checkedDelay(keepId ?? 0, 'keepId') },
@@ -432,7 +462,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   }
 
   #decode(claim: Claim): Decoding<T> {
-    const data = claim.data ?? new Uint8Array();
+    const data = claim.payload;
     try {
       // The value might alias these bytes, and the claim might have to store them again.
       return { value: decoded(this.#codec, copyOfData(data), claim.path) };
@@ -464,17 +494,22 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     }
   }
 
-  readonly #setAside: SetAside = async (claim, signal) =>
-    this.#reportDeadLetter(claim, await claim.setAside(signal), SET_ASIDE);
+  /** Only workers count attempts. */
+  readonly #setAside: SetAside = (claim, reason, signal) =>
+    this.#deadLetter(claim, givenUp(claim.attempts, reason, this.#clock), signal);
 
-  #reportDeadLetter({ callerId }: Claim, id: string, why: Failure, isHeard = false): void {
-    if (!this.emit('deadLetter', { ...namesOf(id, callerId), attempts: why.attempts, error: why.error }) && !isHeard)
+  async #deadLetter(claim: Claim, why: Failure, signal?: AbortSignal): Promise<void> {
+    this.#reportDeadLetter(claim, await claim.deadLetter(why, signal), why);
+  }
+
+  #reportDeadLetter(claim: Claim, id: string, { attempts, error = SET_ASIDE }: Failure, isHeard = false): void {
+    if (!this.emit('deadLetter', { ...namesOf(id, claim), attempts, error }) && !isHeard)
       warnOfUnheard(
         this.#source,
         this.#path,
         'deadLetter',
-        `an element became the dead letter ${forLog(id, callerId)}`,
-        why.error,
+        `an element became the dead letter ${forLog(id, claim.callerId)}`,
+        error,
       );
   }
 

@@ -11,11 +11,13 @@ const PUT_ADVICE: Readonly<Record<string, string>> = Object.freeze({
   attempts: OF_WORKERS,
   backoff: OF_WORKERS,
   repeat: 'use a Schedule',
+  group: 'it is called orderingKey',
+  groupId: 'it is called orderingKey',
 });
 
 const EACH = 'call put for each element';
 
-const OF_ELEMENTS = ['priority', 'delay', 'id', 'keepId'];
+const OF_ELEMENTS = ['priority', 'delay', 'orderingKey', 'id', 'keepId'];
 
 export const QUEUE_USAGES = Object.freeze({
   new: {
@@ -27,7 +29,7 @@ export const QUEUE_USAGES = Object.freeze({
   txPut: { call: 'tx.put', takes: OF_ELEMENTS, advice: { ...PUT_ADVICE, ...OF_TRANSACTION } },
   putAll: {
     call: 'putAll',
-    takes: ['priority', 'delay', ...WRITE_OPTIONS],
+    takes: ['priority', 'delay', 'orderingKey', ...WRITE_OPTIONS],
     advice: { ...PUT_ADVICE, id: EACH, ids: EACH, keepId: EACH, jobId: EACH, callerId: EACH },
   },
   write: { call: 'A write of a queue', takes: WRITE_OPTIONS },

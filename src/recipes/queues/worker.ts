@@ -18,7 +18,7 @@ import { storedStackOf } from '../runtime/stacks.ts';
 import { warn } from '../runtime/warnings.ts';
 import type { Claim } from './claim.ts';
 import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
-import { type Failure, failure } from './failures.ts';
+import { type Failure, failure, givenUp } from './failures.ts';
 import { refundAttempt } from './refund-writes.ts';
 import { Shortage } from './shortage.ts';
 import { QUEUE_USAGES } from './usages.ts';
@@ -84,8 +84,7 @@ export interface WorkerHost<T> {
   decode(claim: Claim): Decoding<T>;
   failed(error: unknown, claim: Claim, attempt: number): void;
   /** Moves the element to the dead letters, and reports it. */
-  deadLetter(claim: Claim, failure: Failure): Promise<void>;
-  readonly setAside: SetAside;
+  deadLetter(claim: Claim, failure: Failure, signal?: AbortSignal): Promise<void>;
 }
 
 const NO_RESULT =
@@ -229,7 +228,7 @@ export class Worker<T> {
       if (claim.isLost) throw claim.lost.reason;
       if (stop.aborted) return await record(claim.giveBack());
       claim.isPrepaid = false;
-      await this.#attempt(claim, new ElementDelivery(claim, decoded.value, this.#host.setAside, stop));
+      await this.#attempt(claim, new ElementDelivery(claim, decoded.value, this.#setAside, stop));
     } catch (error) {
       if (isTooLarge(error)) return this.#park(claim, error);
       if (isDueToSpace(error)) {
@@ -241,6 +240,9 @@ export class Worker<T> {
       if (isFatal) throw error;
     }
   }
+
+  readonly #setAside: SetAside = (claim, reason, signal) =>
+    this.#host.deadLetter(claim, givenUp(claim.attempts + 1, reason, claim.context.clock), signal);
 
   async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
     const attempt = claim.attempts + 1;

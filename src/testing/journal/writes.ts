@@ -1,9 +1,11 @@
 import { Op } from '../../base/model/codes.ts';
 import { MARKER_PREFIX } from '../../base/model/recipe-names.ts';
 import type { TxnBody } from '../../base/model/records.ts';
-import { octetsToText } from '../../base/util/bytes.ts';
+import { octetsToBytes, octetsToText } from '../../base/util/bytes.ts';
 import { MapLayout } from '../../recipes/map/layout.ts';
-import { parentsOf as queueParentsOf } from '../../recipes/queues/layout.ts';
+import { entryOf, parentsOf as queueParentsOf } from '../../recipes/queues/layout.ts';
+import { payloadOf } from '../../recipes/queues/ordering-keys.ts';
+import { split } from '../../recipes/runtime/znodes/own-znode.ts';
 import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { brief } from './excerpt.ts';
@@ -41,8 +43,11 @@ function writeOf(step: TxnBody, tree: ZnodeTree): Write | undefined {
     if (isIn(new MapLayout(parent).internal)) return undefined;
     const queue = queueParentsOf(parent);
     if (!Object.values(queue).some(isIn) || !tree.exists(queue.marks)) continue;
-    const isPut = 'ephemeral' in step && [queue.entries, queue.delayed].includes(parentOf(path));
-    return isPut ? { path, subject: data!, text: `puts job ${data} into ${parent}` } : undefined;
+    if (!('ephemeral' in step && [queue.entries, queue.delayed].includes(parentOf(path)))) return undefined;
+    const { orderingKey, data: value } = payloadOf(entryOf(split(path)[1]), step.data && octetsToBytes(step.data));
+    if (orderingKey === undefined) return { path, subject: data!, text: `puts job ${data} into ${parent}` };
+    const subject = brief(Buffer.from(value).toString());
+    return { path, subject, text: `puts job ${subject} of key "${brief(orderingKey)}" into ${parent}` };
   }
   const map = new MapLayout(outer(parentOf(path)));
   const key = tree.exists(map.internal) ? map.entryAt(path) : undefined;

@@ -3,8 +3,10 @@ import { QUEUE, QUEUE_MARKS, SCHEDULE } from '../../base/model/recipe-names.ts';
 import type { Octets } from '../../base/util/bytes.ts';
 import {
   claimAt,
+  isConsumerTicket,
   isMapEntry,
   isMarkerOf,
+  isPostponedHead,
   isStructure,
   isTicket,
   type Paths,
@@ -47,9 +49,12 @@ const RECORD: Right = { account: 'other', margin: 5 };
 /** Parents are created empty, or with a limit or a counter. */
 const isBlank = (data: Octets | null): boolean => data === null || (data.length <= 20 && /^\d*$/.test(data));
 
-/** Whether a map or a queue needs this write before it can delete an entry or complete an element. */
+/** Whether a map or a queue needs this write before it can delete an entry, or complete or postpone an element. */
 export const isNeededToFree = (path: string, data: Octets | null, session: Long, tree: Paths): boolean =>
-  isMarkerOf(path, session) || claimAt(path) !== undefined || (isBlank(data) && isStructure(path, tree));
+  isMarkerOf(path, session) ||
+  claimAt(path) !== undefined ||
+  isPostponedHead(path) ||
+  (isBlank(data) && (isStructure(path, tree) || isConsumerTicket(path)));
 
 export const sumOf = (parts: readonly { readonly bytes: number }[]): number =>
   parts.reduce((sum, { bytes }) => sum + bytes, 0);

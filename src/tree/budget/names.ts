@@ -40,6 +40,10 @@ function queueOf(path: string, directories: readonly string[]): string | undefin
 export const queueOfElement = (path: string): string | undefined =>
   queueOf(path, [QUEUE.entries, QUEUE.delayed, QUEUE.deadLetters]);
 
+/** Whether `path` is that of a postponed element with an ordering key, which is created before its old znode is deleted. */
+export const isPostponedHead = (path: string): boolean =>
+  queueOf(path, [QUEUE.entries]) !== undefined && split(path)[1].includes('-due-');
+
 /** The paths of a claim's queue and element. Undefined if `path` is not that of a claim. */
 export function claimAt(path: string): { readonly queue: string; readonly element: string } | undefined {
   const queue = queueOf(path, [QUEUE.taken]);
@@ -60,6 +64,10 @@ export function isTicket(path: string): boolean {
     stem !== undefined && (directory.startsWith(TURNS) || Object.values(MARKS).some((mark) => stem.endsWith(mark)))
   );
 }
+
+/** Whether `path` is the ticket of a consumer that waits, as for a backoff. */
+export const isConsumerTicket = (path: string): boolean =>
+  split(split(path)[0])[1] === QUEUE.consumers && isTicket(path);
 
 /** The name of `path` if it is a znode that the elected process of a schedule or a partitioner writes. */
 export function stateAt(path: string, tree: Paths): string | undefined {

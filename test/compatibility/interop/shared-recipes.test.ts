@@ -76,6 +76,33 @@ test('the previous release shares maps and queues with the transactions of this 
   );
 });
 
+test('the previous release leaves the elements with an ordering key to this version', async ({ onTestFinished }) => {
+  const folder = temporaryDirectory('ordered');
+  const ports = await freePortRanges(3, 3);
+  const fleet = { discover: ports.map((port) => `127.0.0.1:${port}`), secret: randomBytes(32).toString('hex') };
+  const start = async (version: typeof current, i: number) => {
+    const node = await version.createEnsembleNode({ dataDir: join(folder, `${i}`), port: ports[i], ...fleet });
+    onTestFinished(() => node.stop());
+    return new version.Queue(node.session, '/hooks', { codec: version.int }).on('deadLetter', () => {});
+  };
+  const [old, , queue] = await Promise.all([released, released, current].map(start));
+  const all = Array.from({ length: 100 }, (_, i) => i);
+  await Promise.all(all.map((i) => queue.put(i, { id: `${i}`, orderingKey: 'ada' })));
+  await queue.run((job) => job.setAside('gone'));
+  await queue.run((job) => job.release({ delay: 1 }));
+
+  // Puts with ids make the release sweep the links.
+  for (const i of all)
+    await old.put(-1, { id: `plain ${i}` }).then(() => old.run(({ value }) => expect(value).toBe(-1)));
+  expect([await old.tryTake(), await old.restore()]).toEqual([undefined, 0]);
+  expect(await old.counts()).toEqual({ entries: 99, taken: 0, delayed: 0, setAside: 1 });
+
+  expect(await queue.retry('0')).toBe(true);
+  const delivered = [];
+  for (const _ of all) delivered.push(await queue.run(({ value, callerId }) => `${value} ${callerId}`));
+  expect(delivered).toEqual([...all.slice(1), 0].map((i) => `${i} ${i}`));
+});
+
 test('a mixed fleet keeps exact counters under a leader of either version', async ({ onTestFinished }) => {
   const folder = temporaryDirectory('counters');
   const ports = await freePortRanges(3, 3);

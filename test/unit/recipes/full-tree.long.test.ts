@@ -41,6 +41,26 @@ async function full(elements: readonly string[], isRemote = false) {
   return { sim, session, jobs, next, results, lines, failures, count, work, drained };
 }
 
+it('elements with ordering keys and ids are retried, dead-lettered and completed in order', async () => {
+  const { sim, session, jobs, results, count, work } = await full([]);
+  const [orderingKey, values] = ['👍'.repeat(512), ['flaky', 'poison', 'good']];
+  await sim.run(async () => {
+    await session.delete('/padding');
+    for (const id of values) await jobs.put(id, { id, orderingKey });
+    await fillUp(session);
+  });
+  const calls: string[] = [];
+  jobs.on('deadLetter', () => {});
+  work(async (job) => {
+    calls.push(job.value);
+    if (job.value === 'poison' || calls.length === 1) throw new Error('refused');
+    // The tree stays full.
+    await results.transaction((tx) => [tx.set(job.value, x(2000)), tx.done(job)]);
+  });
+  await sim.until(() => count('entries') === 0);
+  expect([calls, count('set-aside')]).toEqual([['flaky', 'flaky', 'poison', 'poison', 'good'], 1]);
+});
+
 type Bed = Awaited<ReturnType<typeof full>>;
 
 const STORES = Object.entries<(bed: Bed, job: Delivery<string>, result: string) => Promise<unknown>>({

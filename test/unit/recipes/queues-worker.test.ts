@@ -130,7 +130,7 @@ describe('a worker', () => {
     const queue = queueOf(await open());
     const wrong = [5, AbortSignal.abort(), { concurrency: 0 }, { attempts: 101 }, { backoff: 1000 }, { timeout: 0 }];
     const calls = [...wrong.map((options) => queue.work(broken, options as never)), queue.work(undefined as never)];
-    calls.push(queue.put('a', 5 as never), queue.discard('../entries').then(), queue.retry(undefined as never).then());
+    calls.push(queue.put('a', 5 as never), queue.discard(5 as never).then(), queue.retry(undefined as never).then());
     for (const result of await Promise.allSettled(calls))
       expect(result).toMatchObject({ reason: { code: 'BAD_ARGUMENTS' } });
   });
@@ -219,6 +219,52 @@ describe('dead letters', () => {
     expect(calls).toEqual(['a 1', 'd 1']);
     await bed.sim.until(() => namesIn('marks/failures').length === 0);
   });
+});
+
+describe('elements that are given up', () => {
+  it.each([
+    ['the hook is gone', 'the hook is gone'],
+    [new Error('refused', { cause: new Error('410') }), 'refused: 410'],
+    ['x'.repeat(5000), 'x'.repeat(1000)],
+    [undefined, undefined],
+  ])('have the reason %# of setAside, and the attempts so far', async (reason, error) => {
+    const events: unknown[] = [];
+    const queue = queueOf(await open())
+      .on('failed', () => {})
+      .on('deadLetter', (letter) => events.push(letter));
+    await run(queue.put('a'));
+    const stop = new AbortController();
+    const handler = async ({ setAside }: Delivery<string>, attempt: number): Promise<void> => {
+      if (attempt < 3) throw new Error('later');
+      await setAside(reason);
+      stop.abort();
+    };
+    await run(queue.work(handler, { signal: stop.signal }));
+    expect(await run(lettersOf(queue))).toMatchObject([{ value: 'a', attempts: 3, error }]);
+    expect(events).toMatchObject([{ attempts: 3, error: error ?? 'the consumer set it aside' }]);
+  });
+
+  it.each(['retry', 'discard'] as const)('are found by %s through the id of their put', async (end) => {
+    const queue = queueOf(await open()).on('deadLetter', () => {});
+    // The second id is that of a job in another queue.
+    for (const id of ['order/1 👍', 'entry-100-0000000007']) {
+      await run(queue.put('a', { id }));
+      expect(await run(queue[end](id))).toBe(false);
+      await run(queue.run((job) => job.setAside('no')));
+      expect(await run(Promise.all([queue[end](id), queue[end](id), queue.put('b', { id })]))).toEqual([
+        true,
+        false,
+        end === 'discard',
+      ]);
+      expect(await run(queue.run(({ value, callerId }) => [value, callerId]))).toEqual([
+        end === 'retry' ? 'a' : 'b',
+        id,
+      ]);
+    }
+    expect(await run(queue[end]('../entries'))).toBe(false);
+    await bed.sim.until(() => namesIn('marks/failures').length === 0);
+    expect(namesIn('set-aside')).toEqual([]);
+  });
 
   it('include elements that were dead-lettered explicitly or cannot be decoded', async () => {
     const session = await open();
@@ -227,12 +273,12 @@ describe('dead letters', () => {
     await run(queue.run((delivery) => delivery.setAside()));
     await bed.sim.until(() => namesIn('set-aside').length === 2);
     expect(await run(lettersOf(queue))).toMatchObject([
-      { value: 1, attempts: 0, error: undefined },
       {
         value: undefined,
         data: expect.toSatisfy((data: Uint8Array) => text.decode(data) === '{'),
         error: expect.stringContaining('cannot be read'),
       },
+      { value: 1, attempts: 0, error: undefined },
     ]);
   });
 });

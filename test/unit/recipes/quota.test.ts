@@ -47,6 +47,17 @@ test.each(LIMITS)('a queue at %s is drained by a worker that starts then', async
   expect(done).toBe(count);
 });
 
+test('a queue at its quota of znodes postpones an element with an ordering key', async () => {
+  const { sim, session, fill } = await withQuota('countHardLimit=30');
+  const queue = new Queue(session, '/app', { codec: text });
+  await fill((i) =>
+    queue.put(`${i}`, { orderingKey: 'a' }).then(() => i === 0 && queue.run((job) => job.release({ delay: 1 }))),
+  );
+  await sim.run(queue.run((job) => job.release({ delay: 1000 })));
+  expect(await sim.run(queue.tryTake())).toBeUndefined();
+  expect(await sim.run(queue.run(({ value }) => value))).toBe('0');
+});
+
 test('the data of the bookkeeping has a bounded slack too', async () => {
   const { sim, session, fill } = await withQuota('byteHardLimit=2000');
   await sim.run(session.create('/app/data', 'x'.repeat(2000)));

@@ -113,7 +113,6 @@ test('a hold or a delivery is refused as the options, and a delivery stays held 
   for (const fence of [hold, job])
     expect(await refusalOf(() => map.set('a', 'c', fence))).toMatch(/has no option .*fence$/);
   expect(await refusalOf(() => job.release({ delayMs: 5 }))).toContain('the closest match is delay');
-  expect(await refusalOf(() => job.setAside('spam'))).toContain('throw it from the handler of work');
   await job.done();
 });
 

@@ -52,6 +52,11 @@ const elementLink = ({ path, id, callerId }: ElementView): HTMLElement =>
 
 const nameLink = ({ path, id }: ElementView): HTMLElement => h('a', { href: linkTo(path) }, id);
 
+const valueCell = ({ data, orderingKey }: ElementView): HTMLElement =>
+  orderingKey === null
+    ? excerpt(data)
+    : h('div', {}, excerpt(data), h('div', {}, soft(`key ${orderingKey.slice(0, 100)}`)));
+
 const errorOf = ({ path, error, stack }: ElementView): HTMLElement =>
   error === null ? soft('none recorded') : h('div', {}, h('span', { class: 'bad' }, error), stackTrace(path, stack));
 
@@ -88,6 +93,7 @@ function factsOf(match: Match, { now, buttonsOf }: QueuePage): Fact[] {
   const facts: (Fact | false)[] = [
     ['element', nameLink(element), true],
     ['id', element.callerId ?? soft('–')],
+    element.orderingKey !== null && ['ordering key', element.orderingKey, true],
     ['attempts', `${element.attempts ?? '–'}`],
     ['priority', `${element.priority}`],
     [event, relative(element.due ?? element.since, now)],
@@ -102,7 +108,7 @@ function factsOf(match: Match, { now, buttonsOf }: QueuePage): Fact[] {
 const runningCard = ({ queue, now }: QueuePage): HTMLElement =>
   listCard('Running', queue.jobs, ['element', 'value', 'consumer', 'attempt', 'taken'], (job) => [
     elementLink(job),
-    excerpt(job.data),
+    valueCell(job),
     job.consumer || soft('unnamed'),
     job.attempts || null,
     relative(job.since, now),
@@ -113,7 +119,7 @@ function pendingCard(title: string, name: ListName, { queue, now, linkWith }: Qu
   const rows = listCard(title, list, ['element', 'id', 'value', 'attempts', 'priority', 'due'], (element) => [
     nameLink(element),
     element.callerId ?? soft('–'),
-    excerpt(element.data),
+    valueCell(element),
     element.attempts,
     element.priority,
     relative(element.due ?? element.since, now),
@@ -132,7 +138,7 @@ function lettersCard({ queue: { letters }, now, linkWith, buttonsOf }: QueuePage
   const heads = ['element', 'value', 'error', 'attempts', 'failed', ...(buttonsOf ? ['action'] : [])];
   const rows = listCard('Dead letters, newest first', letters, heads, (letter) => [
     elementLink(letter),
-    excerpt(letter.data),
+    valueCell(letter),
     errorOf(letter),
     letter.attempts,
     relative(letter.since, now),

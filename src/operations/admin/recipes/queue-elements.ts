@@ -2,6 +2,7 @@ import { attemptsIn } from '../../../recipes/queues/attempt-count.ts';
 import { parseFailure } from '../../../recipes/queues/failures.ts';
 import { tagPath } from '../../../recipes/queues/ids.ts';
 import { entryOf, failuresOf, type QueueParents } from '../../../recipes/queues/layout.ts';
+import { payloadOf } from '../../../recipes/queues/ordering-keys.ts';
 import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { fieldsIn } from '../../../recipes/values/records.ts';
 import { excerptOf, type Reader } from './reader.ts';
@@ -17,11 +18,13 @@ export function elementAt(path: string, parents: QueueParents, reader: Reader): 
   const [znode, tag] = [reader.data(path), reader.data(tagPath(parents, path))];
   // A client that does not know ids can leave the tag of an earlier element.
   const callerId = znode && tag?.stat.czxid.equals(znode.stat.czxid) ? fieldsIn(tag.text()).id : undefined;
+  const payload = znode && payloadOf(entry, znode.data);
   return {
     path,
     id,
     callerId: typeof callerId === 'string' ? callerId.slice(0, MAX_TEXT) : null,
-    data: excerptOf(znode),
+    orderingKey: payload?.orderingKey ?? null,
+    data: excerptOf(payload),
     attempts: znode === undefined ? null : (entry?.attempts ?? 0) + attemptsIn(znode.stat),
     priority: entry?.priority ?? null,
     due: entry?.due || null,
@@ -41,7 +44,7 @@ export function letterOf(name: string, parents: QueueParents, reader: Reader): E
   return {
     ...element,
     attempts: failure?.attempts ?? null,
-    error: failure?.error.slice(0, MAX_TEXT) ?? null,
+    error: failure?.error?.slice(0, MAX_TEXT) ?? null,
     stack: failure?.stack?.slice(0, MAX_TEXT),
   };
 }

@@ -1,4 +1,4 @@
-import { type ElementName, entryOf, parentsOf } from '../../../recipes/queues/layout.ts';
+import { type ElementName, entryOf, hasKey, parentsOf } from '../../../recipes/queues/layout.ts';
 import { childPath } from '../../../recipes/runtime/znodes/own-znode.ts';
 import type { Cursor } from './paging.ts';
 import { elementAt, jobOf, letterOf } from './queue-elements.ts';
@@ -23,10 +23,12 @@ export async function queueSummaryAt(path: string, reader: Reader): Promise<Queu
   const { now } = reader;
   const taken = new Set<string>();
   await reader.children(parents.taken, (name) => void taken.add(name));
-  let [available, first] = [0, ''];
-  // The newest comes first, and no name needs to be parsed.
+  let [available, postponed, first] = [0, 0, ''];
+  // The newest comes first, and only the name of an element with a key needs to be parsed.
   await reader.children(parents.entries, (name) => {
-    if (taken.has(name) || !name.startsWith('entry-')) return;
+    const due = name.startsWith('entry-') ? 0 : hasKey(name) ? entryOf(name)?.due : undefined;
+    if (taken.has(name) || due === undefined) return;
+    if (due > now) return void postponed++;
     available++;
     first = name;
   });
@@ -41,7 +43,7 @@ export async function queueSummaryAt(path: string, reader: Reader): Promise<Queu
     path,
     waiting: available + due.total,
     running: taken.size,
-    delayed: Math.max(0, reader.count(parents.delayed) - due.total),
+    delayed: postponed + Math.max(0, reader.count(parents.delayed) - due.total),
     deadLetters: reader.count(parents.deadLetters),
     oldest: candidates.sort((a, b) => a.since - b.since)[0] ?? null,
   };

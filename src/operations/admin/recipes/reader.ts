@@ -92,11 +92,12 @@ export class Reader {
   }
 }
 
-export function excerptOf(znode: ZnodeData | undefined): Excerpt | null {
+export function excerptOf(znode: Pick<ZnodeData, 'data'> | undefined): Excerpt | null {
   if (znode === undefined) return null;
-  const start = (znode.data ?? new Uint8Array()).subarray(0, EXCERPT_BYTES);
+  const data = znode.data ?? new Uint8Array();
+  const start = data.subarray(0, EXCERPT_BYTES);
   const text = new TextDecoder().decode(start, { stream: true });
   const isBinary = /[^\P{Cc}\s]|\ufffd/u.test(text);
   const hex = (): string => Array.from(start, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
-  return { text: isBinary ? hex() : text, isBinary, bytes: znode.stat.dataLength };
+  return { text: isBinary ? hex() : text, isBinary, bytes: data.length };
 }

@@ -56,6 +56,7 @@ export interface ElementView {
   readonly path: string;
   readonly id: string;
   readonly callerId: string | null;
+  readonly orderingKey: string | null;
   readonly data: Excerpt | null;
   readonly attempts: number | null;
   readonly priority: number | null;

@@ -53,6 +53,20 @@ describe('the lists', () => {
     for (const value of valuesOf(lists.waiting)) expect((await queue.take()).value).toBe(value);
   });
 
+  test('show the ordering key of an element apart from its value', async () => {
+    const { queue, view } = await start();
+    await queue.putAll(['dead', 'postponed', 'waiting'], { orderingKey: '<b>👍' });
+    await queue.on('deadLetter', () => {}).run((job) => job.setAside('gone'));
+    await queue.run((job) => job.release({ delay: HOUR }));
+    const { lists, letters, waiting, delayed } = await view();
+    expect([waiting, delayed, letters.items[0].error]).toEqual([1, 1, 'gone']);
+    expect([letters, lists.delayed, lists.waiting].map(({ items }) => items)).toMatchObject(
+      ['dead', 'postponed', 'waiting'].map((value) => [
+        { orderingKey: '<b>👍', data: { text: value, bytes: value.length } },
+      ]),
+    );
+  });
+
   test.each([
     ['waiting', 0],
     ['delayed', HOUR],

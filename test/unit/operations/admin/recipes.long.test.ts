@@ -139,7 +139,7 @@ describe('a queue', () => {
       [{ kind: 'retry', ...a }, 200],
       [{ kind: 'retry', ...a }, 404],
       [{ kind: 'discard', ...b }, 200],
-      [{ kind: 'discard', path: '/mails', id: '../entries' }, 400],
+      [{ kind: 'discard', path: '/mails', id: '../entries' }, 404],
     ] as const)
       expect((await change(request)).status).toBe(status);
     expect(await queue.take()).toMatchObject({ value: 'job a', callerId: 'a' });
