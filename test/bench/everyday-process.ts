@@ -2,14 +2,27 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FleetOptions } from 'zab-ensemble';
 import { answerCalls } from '../../examples/support/processes.ts';
 
-/* An application of the row `everyday`: an instance of a fleet, or a client of Redis. It loads only its side's libraries. */
+/* An application of the rows `everyday` and `ordered`: an instance of a fleet, or a client of Redis. It loads only its side's libraries. */
 
 export type Operation =
-  'get' | 'znode' | 'set' | 'expiring' | 'hot' | 'spread' | 'hotSwap' | 'spreadSwap' | 'lock' | 'job' | 'order';
+  | 'ordered'
+  | 'get'
+  | 'znode'
+  | 'set'
+  | 'expiring'
+  | 'hot'
+  | 'spread'
+  | 'hotSwap'
+  | 'spreadSwap'
+  | 'lock'
+  | 'job'
+  | 'order';
 
 export interface Turn {
   readonly operation: Operation;
   readonly inFlight: number;
+  /** The number of ordering keys. */
+  readonly keys?: number;
   readonly seconds: number;
 }
 
@@ -22,11 +35,15 @@ const VALUE = { text: 'x'.repeat(100) };
 const keyBelow = (count: number): string => `k${Math.floor(Math.random() * count)}`;
 const allKeys = Array.from({ length: KEYS }, (_, i) => `k${i}`);
 
-let operations: Record<Operation, () => unknown>;
+let operations: Record<Operation, (keys: number) => unknown>;
 let transactions = (): number => 0;
 let lockParents = (): number => 0;
 let jobsDone = 0;
 const handle = async (): Promise<void> => void jobsDone++;
+
+let orderedJobs = 0;
+/** Their workers start only then, because that of groupmq polls and would burden the other rows. */
+const isFirstOrderedJob = (): boolean => orderedJobs++ === 0;
 
 function found(value: unknown): void {
   if ((value as typeof VALUE | undefined)?.text !== VALUE.text) throw new Error('a key is missing');
@@ -55,6 +72,7 @@ async function useFleet(options: FleetOptions): Promise<void> {
         .then(handle),
     { concurrency: CONCURRENCY },
   );
+  const webhooks = new Queue(session, '/webhooks', { codec: json() });
   await session.set('/locks', '');
   lockParents = () => node.tree.exists('/locks')!.numChildren;
   const update = (key: string): Promise<number> => counts.update(key, (count = 0) => count + 1);
@@ -73,6 +91,10 @@ async function useFleet(options: FleetOptions): Promise<void> {
     lock: () => new Lock(session, `/locks/${keyBelow(1e9)}`).run(() => {}),
     job: () => jobs.put(VALUE),
     order: () => orders.put(keyBelow(KEYS)),
+    ordered(keys) {
+      if (isFirstOrderedJob()) void webhooks.work(handle, { concurrency: CONCURRENCY });
+      return webhooks.put(VALUE, { orderingKey: keyBelow(keys) });
+    },
   };
 }
 
@@ -84,6 +106,7 @@ redis.call('set', KEYS[1], ARGV[2])`;
 async function useRedis(port: number): Promise<void> {
   const { Redis } = await import('ioredis');
   const { Queue, Worker } = await import('bullmq');
+  const groupmq = await import('groupmq');
   const client = new Redis({ host: '127.0.0.1', port, maxRetriesPerRequest: null }).on('error', () => {});
   await client.set('ready', 1);
   await client.wait(2, 0);
@@ -112,6 +135,7 @@ async function useRedis(port: number): Promise<void> {
   };
   new Worker('orders', confirm, { connection: client.duplicate(), ...options });
   await Promise.all(allKeys.map((key) => client.set(`values:${key}`, JSON.stringify(VALUE))));
+  const webhooks = new groupmq.Queue({ redis: client, namespace: 'webhooks' });
   const set = (): Promise<unknown> => replicated(client.set(`values:${keyBelow(KEYS)}`, JSON.stringify(VALUE)));
   operations = {
     get: async () => found(JSON.parse((await client.get(`values:${keyBelow(KEYS)}`)) ?? '{}')),
@@ -129,16 +153,24 @@ async function useRedis(port: number): Promise<void> {
     },
     job: () => replicated(jobs.add('job', VALUE)),
     order: () => replicated(orders.add('order', keyBelow(KEYS))),
+    ordered(keys) {
+      if (isFirstOrderedJob()) {
+        // The worker has a connection of its own, which no WAIT blocks.
+        const queue = new groupmq.Queue({ redis: client.duplicate(), namespace: 'webhooks' });
+        void new groupmq.Worker({ queue, handler: handle, concurrency: CONCURRENCY }).run();
+      }
+      return replicated(webhooks.add({ groupId: keyBelow(keys), data: VALUE }));
+    },
   };
 }
 
 /** Runs a closed loop, and resolves to the number of operations. */
-async function perform({ operation, inFlight, seconds }: Turn): Promise<number> {
+async function perform({ operation, inFlight, keys = 1, seconds }: Turn): Promise<number> {
   const end = performance.now() + 1000 * seconds;
   let count = 0;
   const loop = async (): Promise<void> => {
     do {
-      await operations[operation]();
+      await operations[operation](keys);
       // A loop of local reads would keep the replica from running.
       if (++count % 1000 === 0) await nextTurn();
     } while (performance.now() < end);

@@ -7,7 +7,7 @@ import { eventually } from '../support/waiting.ts';
 import type { EverydayHandlers, Turn } from './everyday-process.ts';
 import { processorTime } from './processor-time.ts';
 import { RedisServers, redisVersion } from './redis.ts';
-import { hundredths, type Result, type Row, whole } from './report.ts';
+import { hundredths, type Result, type Row, type Settings, whole } from './report.ts';
 import { spread } from './stats.ts';
 import { WARM, warmUp } from './warm-up.ts';
 
@@ -49,6 +49,13 @@ const KINDS: readonly Kind[] = [
   { name: 'lock, 32', operation: 'lock', inFlight: 32, target: 0.5 },
 ];
 
+const ORDERED: readonly Kind[] = [10, 1000, 100_000].map((keys) => ({
+  name: `${whole(keys)} keys, 16`,
+  operation: 'ordered',
+  inFlight: 16,
+  keys,
+}));
+
 /** Each side's time for each kind of work, in s. The lead-in is not measured. */
 const FULL = { leadIn: 2, turn: 1, turns: 5 };
 const QUICK = { leadIn: 2, turn: 0.5, turns: 2 };
@@ -61,40 +68,14 @@ export const everyday: Row = {
     'Three clients do the same with ioredis and BullMQ, on a Redis primary and two replicas with `appendfsync always` and ' +
     'without TLS. The number is that of the calls in flight in each process. The sides take turns, and a ' +
     'ratio compares turns of the same round. CPU time is per operation, summed over the processes of a side.',
-  run: async ({ folder, quick, isAlone }) => {
-    const time = quick ? QUICK : FULL;
-    const version = isAlone ? undefined : redisVersion();
-    const root = temporaryDirectory('everyday', { parent: folder });
-    const sides: Side[] = [];
-    try {
-      await startFleet(sides, 'fleet', root, false);
-      if (!isAlone) await startFleet(sides, 'with thread', root, true);
-      if (version !== undefined) await startRedis(sides, `Redis ${version}`, root);
-      else if (!isAlone) console.log('  no comparison: redis-server is not installed');
-      for (const side of sides) await warmUpSide(side);
-      const results: Result[] = [];
-      for (const kind of KINDS) {
-        const samples = new Map<Side, Sample[]>(sides.map((side) => [side, []]));
-        for (const side of sides) await measure(side, { ...kind, seconds: time.leadIn });
-        for (let round = 0; round < time.turns; round++)
-          for (const side of round % 2 === 0 ? sides : sides.toReversed())
-            samples.get(side)!.push(await measure(side, { ...kind, seconds: time.turn }));
-        results.push(...resultsOf(kind, samples));
-      }
-      return results;
-    } finally {
-      await Promise.all(sides.flatMap(({ applications }) => applications.map((application) => application.kill())));
-      await Promise.all(sides.map(({ servers }) => servers?.close()));
-      removeDirectory(root);
-    }
-  },
+  run: (settings) => compare(KINDS, settings),
   turns: async function* ({ folder, quick }) {
     const time = quick ? QUICK : FULL;
     const root = temporaryDirectory('everyday', { parent: folder });
     const sides: Side[] = [];
     try {
       await startFleet(sides, 'fleet', root, false);
-      await warmUpSide(sides[0]);
+      await warmUpSide(sides[0], KINDS);
       for (const kind of KINDS) {
         await measure(sides[0], { ...kind, seconds: time.leadIn });
         for (let turn = 0; turn < time.turns; turn++)
@@ -107,9 +88,44 @@ export const everyday: Row = {
   },
 };
 
-const warmUpSide = (side: Side): Promise<void> =>
+export const ordered: Row = {
+  name: 'ordered',
+  warmth: WARM,
+  how: 'Jobs with random ordering keys, from put to done, on the sides of `everyday`. Redis has the npm package groupmq.',
+  run: (settings) => compare(ORDERED, settings),
+};
+
+async function compare(kinds: readonly Kind[], { folder, quick, isAlone }: Settings): Promise<Result[]> {
+  const time = quick ? QUICK : FULL;
+  const version = isAlone ? undefined : redisVersion();
+  const root = temporaryDirectory('everyday', { parent: folder });
+  const sides: Side[] = [];
+  try {
+    await startFleet(sides, 'fleet', root, false);
+    if (!isAlone) await startFleet(sides, 'with thread', root, true);
+    if (version !== undefined) await startRedis(sides, `Redis ${version}`, root);
+    else if (!isAlone) console.log('  no comparison: redis-server is not installed');
+    for (const side of sides) await warmUpSide(side, kinds);
+    const results: Result[] = [];
+    for (const kind of kinds) {
+      const samples = new Map<Side, Sample[]>(sides.map((side) => [side, []]));
+      for (const side of sides) await measure(side, { ...kind, seconds: time.leadIn });
+      for (let round = 0; round < time.turns; round++)
+        for (const side of round % 2 === 0 ? sides : sides.toReversed())
+          samples.get(side)!.push(await measure(side, { ...kind, seconds: time.turn }));
+      results.push(...resultsOf(kind, samples));
+    }
+    return results;
+  } finally {
+    await Promise.all(sides.flatMap(({ applications }) => applications.map((application) => application.kill())));
+    await Promise.all(sides.map(({ servers }) => servers?.close()));
+    removeDirectory(root);
+  }
+}
+
+const warmUpSide = (side: Side, kinds: readonly Kind[]): Promise<void> =>
   warmUp(async () => {
-    for (const kind of KINDS) if (kind.inFlight > 1) await measure(side, { ...kind, seconds: 1 });
+    for (const kind of kinds) if (kind.inFlight > 1) await measure(side, { ...kind, seconds: 1 });
   });
 
 const threeApplications = (name: string): Application[] =>
@@ -148,7 +164,7 @@ async function measure(side: Side, turn: Turn): Promise<Sample> {
   const [before, cpu] = [await totalsOf(side), await used()];
   const begin = performance.now();
   const count = sum(await Promise.all(side.applications.map((application) => application.call('perform', turn))));
-  const jobs = turn.operation === 'job' || turn.operation === 'order' ? count : 0;
+  const jobs = ['job', 'order', 'ordered'].includes(turn.operation) ? count : 0;
   const isDone = async (): Promise<boolean> => {
     const { jobsDone, lockParents } = await totalsOf(side);
     return jobsDone >= before.jobsDone + jobs && lockParents === 0;

@@ -8,7 +8,7 @@ import { changes } from './changes.ts';
 import { crowd } from './crowd.ts';
 import { distant } from './distant.ts';
 import { compare } from './earlier.ts';
-import { everyday } from './everyday.ts';
+import { everyday, ordered } from './everyday.ts';
 import { failover } from './failover.ts';
 import { fleet, secret } from './fleet.ts';
 import { endurance, flood } from './flood.ts';
@@ -30,6 +30,7 @@ import { writes } from './writes.ts';
 
 const ROWS: readonly Row[] = [
   everyday,
+  ordered,
   writes,
   single,
   versus,

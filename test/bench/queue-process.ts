@@ -55,6 +55,22 @@ async function measure(session: Session, path: string, size: number, quick: bool
     });
   }
 
+  const [keys, line] = ['keys', 'line'].map((name) => new Queue(session, `${path}-${name}`, { codec: text }));
+  for (let from = 0; from < size; from += BATCH) {
+    await Promise.all(Array.from({ length: BATCH }, (_, i) => keys.put('x', { orderingKey: `${from + i}` })));
+    await line.putAll(Array(BATCH).fill('x'), { orderingKey: 'long' });
+  }
+  const cycle = (queue: Queue<string>, orderingKey: string): Promise<void> =>
+    queue.put('x', { orderingKey }).then(() => queue.run(() => {}));
+  await once('first take, a key each', 1, async () => (await keys.take()).release());
+  await once('first take, one key', 1, async () => (await line.take()).release());
+  for (let run = 0; run < runs; run++) {
+    await repeated('put, take and done, a key each', (i) => cycle(keys, `${i}`));
+    await repeated('put, take and done, one key', () => cycle(line, 'long'));
+    await using _stuck = await line.take();
+    await repeated('put, take and done, beside a stuck key', () => cycle(line, 'other'));
+  }
+
   const later = new Queue(session, `${path}-delayed`, { codec: text });
   for (let i = 0; i < size; i += BATCH) await later.putAll(Array(BATCH).fill('x'), { delay: 86_400_000 });
   await later.tryTake();

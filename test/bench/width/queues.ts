@@ -162,6 +162,40 @@ const WORKERS: Case[] = [
   }),
 ];
 
+async function ordered(stage: Stage, count: number, keys: number, hasIds = false): Promise<Queue<unknown>> {
+  const queue = queueOf(stage);
+  await inBatches(count, (i) => queue.put(i, { orderingKey: `${i % keys}`, ...(hasIds && { id: `${i}` }) }));
+  return queue;
+}
+
+const ORDERING_KEYS: Case[] = [
+  timed('queue.put of n with long ordering keys, not ASCII, each', BOTH, 200, (stage, n) => {
+    const queue = queueOf(stage);
+    return stage.once(n, () => inBatches(n, (i) => queue.put(i, { orderingKey: `${NOT_ASCII.repeat(8)}${i}` })));
+  }),
+  timed('queue cycle among n ordering keys', SESSIONS, 1000, async (stage, n) => {
+    const queue = await ordered(stage, n, n);
+    return stage.repeat(1, (turn) => cycle(queue, turn, { orderingKey: `${turn % n}` }));
+  }),
+  timed('queue cycle of one ordering key, backlog of n', SESSIONS, 1000, async (stage, n) => {
+    const queue = await ordered(stage, n, 1);
+    return stage.repeat(1, (turn) => cycle(queue, turn, { orderingKey: '0' }));
+  }),
+  timed('queue cycle beside a stuck ordering key with n', BOTH, 1000, async (stage, n) => {
+    const queue = await ordered(stage, n, 1);
+    await (await queue.take()).release(LATER);
+    return stage.repeat(1, (turn) => cycle(queue, turn, { orderingKey: 'other' }));
+  }),
+  timed('queue.work drains n with ids and 20 ordering keys, each', SESSIONS, 200, async (stage, n) =>
+    work(stage, await ordered(stage, n, 20, true), n),
+  ),
+  timed('queue.work retries n with 20 ordering keys, each', BOTH, 50, async (stage, n) =>
+    work(stage, await ordered(stage, n, 20), n, { backoff: () => 1 }, (_job, attempt) => {
+      if (attempt === 1) throw new Error('the first attempt fails');
+    }),
+  ),
+];
+
 const DEAD_LETTERS: Case[] = [
   timed('queue.deadLetters lists n, each', BOTH, 100, async (stage, n) => {
     const queue = await deadLetters(stage, n);
@@ -174,10 +208,15 @@ const DEAD_LETTERS: Case[] = [
       for await (const { id } of queue.deadLetters()) await (count++ % 2 === 0 ? queue.retry(id) : queue.discard(id));
     });
   }),
+  timed('setAside with a reason and retry by the id of the put, n dead letters', BOTH, 100, async (stage, n) => {
+    const queue = await deadLetters(stage, n);
+    await queue.put(0, { id: 'hook' });
+    return stage.repeat(1, () => queue.run((job) => job.setAside('gone')).then(() => queue.retry('hook')));
+  }),
   timed('queue.restore of n, each', NODE, 100, async (stage, n) => {
     const queue = await deadLetters(stage, n);
     return stage.once(n, () => queue.restore());
   }),
 ];
 
-export const QUEUES: readonly Case[] = [...PUTS, ...CYCLES, ...WORKERS, ...DEAD_LETTERS];
+export const QUEUES: readonly Case[] = [...PUTS, ...CYCLES, ...WORKERS, ...ORDERING_KEYS, ...DEAD_LETTERS];
