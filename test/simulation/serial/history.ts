@@ -19,15 +19,19 @@ export interface Put {
   readonly priority?: number;
   readonly id?: string;
   readonly keepId?: number;
+  readonly orderingKey?: string;
 }
 
 /** A step on a queue. `result` is absent if the caller has not learnt it. A `hold` names one delivery. */
 export type QueueStep = { readonly on: string } & (
   | ({ readonly op: 'put'; readonly result?: boolean } & Put)
-  | { readonly op: 'remove'; readonly id: string; readonly result?: boolean }
+  | { readonly op: 'remove' | 'retry'; readonly id: string; readonly result?: boolean }
   | { readonly op: 'take'; readonly value: string; readonly hold: string; readonly inOrder: boolean }
   | { readonly op: 'empty' }
-  | { readonly op: 'holds' | 'done' | 'release'; readonly hold: string }
+  /** `postpone` is a release with a delay. */
+  | { readonly op: 'holds' | 'done' | 'release' | 'postpone' | 'setAside'; readonly hold: string }
+  /** Nothing is left but these dead letters. */
+  | { readonly op: 'drained'; readonly values: readonly string[] }
 );
 
 /** The step `throw` ends a function, and takes its writes back. */

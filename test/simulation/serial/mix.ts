@@ -11,7 +11,7 @@ const COUNT = [
   'peekCounts',
 ] as const;
 const VALUE = ['setValue', 'updateValue', 'trySetValue', 'getValue', 'add', 'getCount'] as const;
-const QUEUE = ['put', 'putAll', 'remove', 'consume'] as const;
+const QUEUE = ['put', 'putAll', 'remove', 'retry', 'consume'] as const;
 const ACTIONS = [...MAP, ...COUNT, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock', 'inJob'] as const;
 const TRAITS = [
   'ttl',
@@ -24,6 +24,7 @@ const TRAITS = [
   'id',
   'keepId',
   'priority',
+  'orderingKey',
   'txPut',
   'txDone',
 ] as const;
@@ -37,7 +38,7 @@ export interface Mix {
   readonly actions: readonly ActionName[];
   /** The probability of each trait in a call that can have it. */
   readonly traits: Partial<Record<Trait, number>>;
-  /** The numbers of maps, of keys in each, of queues, and of ids in each. */
+  /** The numbers of maps, of keys in each, of queues, and of ids in each. `keys` also counts ordering keys. */
   readonly maps: number;
   readonly keys: number;
   readonly queues: number;
@@ -128,6 +129,29 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
   },
   jobs: { actions: ['put', 'consume'], traits: { txPut: 0.7, txDone: 0.8, id: 0.8, keepId: 0.2 }, queues: 1, ids: 2 },
   order: { actions: ['put', 'put', 'remove', 'consume'], traits: { id: 0.8 }, queues: 1, ids: 5, consumers: 'single' },
+  webhooks: {
+    actions: [...QUEUE, 'put', 'publish', 'consume', 'consume', 'consume'],
+    traits: { orderingKey: 1, id: 0.5, timeout: 0.1, abort: 0.05, txDone: 0.3, txPut: 0.3 },
+    queues: 1,
+    ids: 4,
+  },
+  'ending workers': {
+    actions: ['put', 'put', 'retry', 'consume', 'consume'],
+    traits: { orderingKey: 1, id: 0.5, timeout: 0.1, txDone: 0.3 },
+    queues: 1,
+    consumers: 'impatient',
+    endsSessions: true,
+  },
+  // A distant producer reserves the number of an element with an id long before it stores the element.
+  'late numbers': {
+    actions: ['put', 'consume', 'consume'],
+    traits: { orderingKey: 1, id: 0.7 },
+    keys: 1,
+    queues: 1,
+    ids: 50,
+    consumers: 'competing',
+    lag: 'sending',
+  },
 };
 
 export function drawMix(chance: Chance, hasWrongClocks: boolean): Mix {

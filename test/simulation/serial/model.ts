@@ -19,6 +19,8 @@ interface Element extends Put {
   readonly queue: string;
   readonly call: Call;
   readonly hold?: string;
+  /** An element with an ordering key is `started` by its first delivery. The model does not know when a delay ends. */
+  readonly stage?: 'started' | 'postponed' | 'dead';
 }
 
 export interface State {
@@ -66,6 +68,17 @@ const replaced = (state: State, element: Element, ...by: Element[]): State => ({
   elements: state.elements.flatMap((other) => (other === element ? by : other)),
 });
 
+const appended = (state: State, element: Element): State => ({
+  ...state,
+  elements: [...state.elements, element].sort((a, b) => a.call.start - b.call.start),
+});
+
+/** The element of an ordering key that has been delivered, and that no other may overtake. */
+const headOf = (elements: readonly Element[], key: string | undefined): Element | undefined =>
+  elements.find(({ orderingKey, stage }) => orderingKey === key && (stage === 'started' || stage === 'postponed'));
+
+const isBlocked = (head: Element | undefined): boolean => head?.hold !== undefined || head?.stage === 'postponed';
+
 /** Returns false if the step is impossible. */
 function apply(state: State, step: Step, call: Call): State | false {
   if (step.op === 'throw') return state;
@@ -98,29 +111,56 @@ function apply(state: State, step: Step, call: Call): State | false {
 
 function applyToQueue(state: State, step: QueueStep, call: Call): State | false {
   const elements = state.elements.filter(({ queue }) => queue === step.on);
-  const free = elements.filter(({ hold }) => hold === undefined);
+  const unheld = elements.filter(({ hold }) => hold === undefined);
+  const free = unheld.filter(({ stage }) => stage !== 'dead');
   const held = 'hold' in step ? elements.find(({ hold }) => hold === step.hold) : undefined;
   switch (step.op) {
     case 'put': {
-      const { on: queue, value, priority, id, keepId, result } = step;
+      const { on: queue, value, priority, id, keepId, orderingKey, result } = step;
       const isKept = state.keys[keptId(step)] !== undefined && state.keys[keptId(step)]?.completedBy !== call;
       if (id !== undefined && (isKept || elements.some((other) => other.id === id))) return result !== true && state;
-      const all = [...state.elements, { queue, value, priority, id, call }].sort((a, b) => a.call.start - b.call.start);
       const kept = keepId ? { value: 'kept', lifetime: lifetimeOf(call, keepId) } : undefined;
-      return result !== false && withKey({ ...state, elements: all }, keptId(step), kept);
+      return (
+        result !== false &&
+        withKey(appended(state, { queue, value, priority, id, orderingKey, call }), keptId(step), kept)
+      );
     }
     case 'remove': {
-      const element = free.find(({ id }) => id === step.id);
+      const element = unheld.find(({ id }) => id === step.id);
       if (element === undefined) return step.result !== true && state;
       return step.result !== false && withKey(replaced(state, element), keptId(step), undefined);
     }
+    case 'retry': {
+      const letter = elements.find(({ id, stage }) => id === step.id && stage === 'dead');
+      if (letter === undefined) return step.result !== true && state;
+      return step.result !== false && appended(replaced(state, letter), { ...letter, call, stage: undefined });
+    }
+    case 'drained': {
+      const values = unheld.map(({ value }) => value);
+      return free.length === 0 && `${values.sort()}` === `${step.values.toSorted()}` && state;
+    }
     case 'take': {
       const at = free.findIndex(({ value }) => value === step.value);
-      if (at < 0 || (step.inOrder && free.some((other, i) => goesFirst(other, free[at], i < at, call)))) return false;
-      return replaced(state, free[at], { ...free[at], hold: step.hold });
+      if (at < 0) return false;
+      const { orderingKey, stage } = free[at];
+      // Only the elements of one key, or those without any, have an order.
+      const isAhead = (other: Element, i: number): boolean =>
+        other.orderingKey === orderingKey && goesFirst(other, free[at], i < at, call);
+      const isNext =
+        orderingKey === undefined
+          ? !step.inOrder || !free.some(isAhead)
+          : stage !== undefined || !(headOf(elements, orderingKey) || free.some(isAhead));
+      return (
+        isNext &&
+        replaced(state, free[at], {
+          ...free[at],
+          hold: step.hold,
+          stage: orderingKey === undefined ? undefined : 'started',
+        })
+      );
     }
     case 'empty':
-      return free.length === 0 && state;
+      return free.every(({ orderingKey }) => isBlocked(headOf(elements, orderingKey))) && state;
     case 'holds':
       return held !== undefined && state;
     case 'done': {
@@ -128,6 +168,10 @@ function applyToQueue(state: State, step: QueueStep, call: Call): State | false 
       const key = keptId({ on: step.on, id: held.id });
       return withKey(replaced(state, held), key, state.keys[key] && { ...state.keys[key], completedBy: call });
     }
+    case 'setAside':
+      return held !== undefined && replaced(state, held, { ...held, hold: undefined, stage: 'dead' });
+    case 'postpone':
+      return held === undefined ? state : replaced(state, held, { ...held, hold: undefined, stage: 'postponed' });
     case 'release':
       return held === undefined ? state : replaced(state, held, { ...held, hold: undefined });
   }
@@ -150,7 +194,9 @@ export function textOf({ keys, elements }: State): string {
     parts.push(`${key}=${value}${isRenewed ? ' renewed' : ''}${expiry}`);
   }
   parts.sort();
-  for (const { queue, value, id, hold } of elements)
-    parts.push(`${queue}:${value}${id ? ` id ${id}` : ''}${hold ? ` held as ${hold}` : ''}`);
+  for (const { queue, value, id, orderingKey, stage, call, hold } of elements) {
+    const ofKey = orderingKey === undefined ? '' : ` of ${orderingKey} ${stage ?? `from #${call.start}`}`;
+    parts.push(`${queue}:${value}${id ? ` id ${id}` : ''}${ofKey}${hold ? ` held as ${hold}` : ''}`);
+  }
   return parts.join(', ');
 }

@@ -117,7 +117,9 @@ function search(
  */
 function strands(before: State, after: State, left: readonly Item[]): boolean {
   if (after.elements === before.elements) return false;
-  const freed = after.elements.filter((element) => element.hold === undefined && !before.elements.includes(element));
+  const freed = after.elements.filter(
+    (element) => element.hold === undefined && element.stage !== 'dead' && !before.elements.includes(element),
+  );
   return freed.some(({ queue, value, id }) => {
     const consumes = (step: Step): boolean =>
       step.on === queue &&

@@ -12,6 +12,15 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 10,
   },
   {
+    name: 'queue: a backoff takes an element out of its line',
+    why: 'the next element of its key overtakes the retry',
+    rule: 'orderingKeys',
+    file: 'src/recipes/queues/claim.ts',
+    find: "line === '' ? context.parents.delayed : context.parents.entries, line + name",
+    replace: 'context.parents.delayed, name',
+    seeds: 10,
+  },
+  {
     name: 'queue: two producers use the same room',
     why: 'the queue may have changed since its elements were counted',
     rule: 'queue',

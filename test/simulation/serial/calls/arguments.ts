@@ -21,8 +21,13 @@ export function drawQueue({ chance, queues }: Caller): { queue: Queue<string>; o
 
 export const drawId = ({ chance, stage }: Caller): string => `i${chance.below(stage.mix.ids)}`;
 
+export const drawOrderingKey = (caller: Caller): { orderingKey?: string } =>
+  caller.draws('orderingKey') ? { orderingKey: `o${caller.chance.below(caller.stage.mix.keys)}` } : {};
+
 export function drawPut(caller: Caller): Put {
   const id = caller.draws('id') ? drawId(caller) : undefined;
   const keepId = id !== undefined && caller.draws('keepId') ? caller.lifetime() : undefined;
-  return { value: caller.unique(), priority: caller.draws('priority') ? 50 : undefined, id, keepId };
+  const order = drawOrderingKey(caller);
+  const priority = order.orderingKey === undefined && caller.draws('priority') ? 50 : undefined;
+  return { value: caller.unique(), priority, id, keepId, ...order };
 }

@@ -2,7 +2,7 @@ import type { Delivery } from '../../../../src/recipes/index.ts';
 import type { Caller } from '../caller.ts';
 import type { Call, Step } from '../history.ts';
 import type { Perform } from '../recorder.ts';
-import { drawId, drawPut, drawQueue } from './arguments.ts';
+import { drawId, drawOrderingKey, drawPut, drawQueue } from './arguments.ts';
 import { transaction } from './transactions.ts';
 
 export function put(caller: Caller): Promise<Call> {
@@ -17,10 +17,11 @@ export function put(caller: Caller): Promise<Call> {
 
 export function putAll(caller: Caller): Promise<Call> {
   const [{ queue, on }, values] = [drawQueue(caller), [caller.unique(), caller.unique()]];
+  const order = drawOrderingKey(caller);
   return caller.write('queue.putAll', on, async ({ options, might, pad }) => {
-    const steps = values.map((value): Step => ({ op: 'put', on, value }));
+    const steps = values.map((value): Step => ({ op: 'put', on, value, ...order }));
     might(steps);
-    await queue.putAll(values.map(pad), options);
+    await queue.putAll(values.map(pad), { ...options, ...order });
     return steps;
   });
 }
@@ -32,6 +33,14 @@ export async function remove(caller: Caller): Promise<void> {
   await caller.write('queue.remove', `${on}${id}`, async ({ options, might }) => {
     might([{ op: 'remove', on, id }]);
     return [{ op: 'remove', on, id, result: await queue.remove(id, options) }];
+  });
+}
+
+export function retry(caller: Caller): Promise<Call> {
+  const [{ queue, on }, id] = [drawQueue(caller), drawId(caller)];
+  return caller.write('queue.retry', `${on}${id}`, async ({ options, might }) => {
+    might([{ op: 'retry', on, id }]);
+    return [{ op: 'retry', on, id, result: await queue.retry(id, options) }];
   });
 }
 
@@ -70,24 +79,32 @@ export async function consume(caller: Caller): Promise<void> {
 
 async function finish(caller: Caller, on: string, hold: string, delivery: Delivery<string>): Promise<void> {
   const done: Step[] = [{ op: 'done', on, hold }];
-  const complete: Perform = async (might) => {
-    might(done);
-    await delivery.done();
-    return done;
+  const end = (op: 'done' | 'setAside'): Promise<Call> => {
+    const perform: Perform = async (might) => {
+      might([{ op, on, hold }]);
+      await delivery[op]();
+      return [{ op, on, hold }];
+    };
+    return caller.call(`delivery.${op}`, perform, caller.stage.mix.endsSessions ? ['SESSION_EXPIRED'] : []);
   };
+  // Only elements with an ordering key fail, because the model has no order for the other ones afterwards.
+  const fails = delivery.orderingKey !== undefined && caller.chance.chance(0.4);
+  const delay = fails ? caller.chance.between(1, 60) : 0;
   caller.deliveryFence = { hold: delivery, step: { op: 'holds', on, hold } };
   if (caller.chance.chance(0.5)) await caller.pause();
-  if (caller.draws('txDone'))
+  if (fails) {
+    if (caller.chance.chance(0.3)) await end('setAside');
+  } else if (caller.draws('txDone'))
     await transaction(caller, (tx) => {
       tx.done(delivery);
       return done;
     });
-  else if (caller.chance.chance(0.8))
-    await caller.call('delivery.done', complete, caller.stage.mix.endsSessions ? ['SESSION_EXPIRED'] : []);
+  else if (caller.chance.chance(0.8)) await end('done');
   await caller.call('delivery.release', async () => {
     // A release does nothing while the transaction of a cancelled call is in flight.
-    for (await delivery.release(); !delivery.lost.aborted; await delivery.release()) await caller.instance.sleep(20);
-    return [{ op: 'release', on, hold }];
+    for (await delivery.release({ delay }); !delivery.lost.aborted; await delivery.release())
+      await caller.instance.sleep(20);
+    return [{ op: fails ? 'postpone' : 'release', on, hold }];
   });
   caller.deliveryFence = undefined;
 }
@@ -100,9 +117,11 @@ export function drain(caller: Caller, index: number): Promise<Call> {
     const steps: Step[] = [];
     while ((await queue.counts()).entries > 0) {
       const deliveries = await queue.takeAll(8);
-      for (const { value } of deliveries) steps.push({ op: 'take', on, value, hold: 'last', inOrder });
+      for (const { value } of deliveries) steps.push({ op: 'take', on, value, hold: value, inOrder });
+      for (const { value } of deliveries) steps.push({ op: 'done', on, hold: value });
       await Promise.all(deliveries.map((delivery) => delivery.done()));
     }
-    return [...steps, { op: 'empty', on }];
+    const values = await Array.fromAsync(queue.deadLetters(), ({ value }) => value!);
+    return [...steps, { op: 'drained', on, values }];
   });
 }

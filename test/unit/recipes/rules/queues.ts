@@ -223,6 +223,60 @@ export const worker: Rule = (options) =>
     };
   }, options);
 
+/**
+ * Workers that fail, time out and lose their sessions start the elements of a key in order. Each client puts to keys of
+ * its own without waiting, so that the order of the calls counts. The queue is padded, so that consumers watch it.
+ */
+export const orderingKeys: Rule = (options) =>
+  contest((sim) => {
+    const signals = new ClearSignals(sim);
+    const [acknowledged, begun, latest] = [new Set<string>(), new Set<string>(), new Map<string, number>()];
+    let breach: string | undefined;
+    let count = 0;
+    sim.always('KeyOrder', () => {
+      for (const value of acknowledged) {
+        const [key, number] = value.split('#');
+        if (begun.has(value)) acknowledged.delete(value);
+        else if (Number(number) < (latest.get(key) ?? 0)) breach ??= `${value} was passed over`;
+      }
+      if (breach !== undefined) throw new Error(`${breach} (${sim.now} ms)`);
+      return true;
+    });
+    return async (client) => {
+      const { source, clock, sleep, chance, label, turn } = client;
+      const queue = new Queue(source, PATH, { codec: text, clock, label }).on('failed', () => {});
+      await pad(client).catch(() => {});
+      const put = async (): Promise<void> => {
+        const orderingKey = `${label} ${chance.below(2)}`;
+        const value = `${orderingKey}#${++count}`;
+        await queue.put(value, { orderingKey, id: chance.pick([value, undefined]) });
+        acknowledged.add(value);
+      };
+      const handle = async (job: Delivery<string>, attempt: number): Promise<void> => {
+        const [key, number] = job.value.split('#');
+        signals.hold(client, key, job.signal);
+        if (Number(number) < (latest.get(key) ?? 0)) breach ??= `${job.value} has started after a later element`;
+        begun.add(job.value);
+        latest.set(key, Number(number));
+        await sleep(chance.between(0, 60));
+        if (chance.chance(0.01)) await source.current?.close();
+        if (attempt < 3 && chance.chance(0.3)) throw new Error('failed');
+        turn();
+      };
+      const terms = { concurrency: CONCURRENCY, attempts: 100, timeout: 55, backoff: () => chance.pick([0, 100]) };
+      await Promise.all([
+        repeat(
+          async () => void (await Promise.all([put(), put(), put()])),
+          () => sleep(chance.between(300, 1200)),
+        ),
+        repeat(
+          () => queue.work(handle, terms),
+          () => sleep(10),
+        ),
+      ]);
+    };
+  }, options);
+
 /** Work that returns early when its signal is aborted. An element leaves the queue only if some work has finished it. */
 export const interrupted: Rule = (options) =>
   contest((sim) => {
