@@ -93,6 +93,7 @@ const external = (filter: RegExp, path: string): Plugin => ({
 
 const packageFiles = external(/\/package-files\.ts$/, './package-files.cjs');
 const forge = external(/\/forge\.cjs$/, './forge.cjs');
+const btree = external(/\/btree\.cjs$/, './btree.cjs');
 
 /** Tells an application's bundler to leave each `import()` of a computed path to Node.js, without a warning. */
 const runtimeImports: Plugin = {
@@ -200,7 +201,7 @@ const library: Options = {
   target: TARGET,
   platform: 'node',
   removeNodeProtocol: false,
-  esbuildPlugins: [notices, packageFiles, forge, playerScript, runtimeImports],
+  esbuildPlugins: [notices, packageFiles, forge, btree, playerScript, runtimeImports],
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,
   // One copy of each class for all entry points, so that `instanceof` works, also in CJS.
@@ -219,6 +220,7 @@ export default defineConfig(({ dts, silent }) => {
   // The builds write there concurrently, so none of them may clean it.
   rmSync('dist', { recursive: true, force: true });
   cpSync('src/nodejs/package-files.cjs', 'dist/package-files.cjs');
+  cpSync('src/recipes/map/btree.cjs', 'dist/btree.cjs');
   // The declarations take longest, in a thread of their own, so the library is built meanwhile.
   const others = Promise.all([
     buildPage().then(buildWorkerScript),

@@ -18,8 +18,10 @@ import { type Codec, isPlainJson, octetsDecoder, undecodable } from '../values/c
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, frozenJson, immutable, readable, thawed } from './immutable.ts';
+import { KeyOrder } from './key-order.ts';
 import { LateDeadlines } from './late-deadlines.ts';
 import type { MapLayout } from './layout.ts';
+import type { KeyRange } from './list-options.ts';
 import { MapMemory } from './memory-guards.ts';
 import { UnreadableEntries } from './unreadable-entries.ts';
 
@@ -54,6 +56,8 @@ export interface ContentsListener<T> {
 
 /** The memory of an entry besides its value, in bytes. */
 const ENTRY_BYTES = 160;
+/** What the index of an ordered map adds to that. */
+const ORDER_BYTES = 36;
 /** Instances of classes are taken to need this many times the size of their encoding. */
 const OPAQUE_FACTOR = 8;
 /** While a map loads, the memory is checked after this many bytes, which can take 30 times as much when decoded. */
@@ -162,6 +166,8 @@ export class Contents<T> {
    * addresses. A `Map` would compare the characters of the caller's string with ours, which takes twice as long.
    */
   readonly #index: Record<string, Slot<T>> = Object.create(null);
+  /** Has the keys of `#entries` and of `unreadable`, if the map is ordered. */
+  readonly #order: KeyOrder<Entry<T>> | undefined;
   readonly #mirror: TreeMirror;
   readonly #layout: MapLayout;
   readonly #decode: (data: Octets) => T;
@@ -169,9 +175,10 @@ export class Contents<T> {
   #steps: Step[] = [];
   #isApplying = false;
 
-  constructor(mirror: TreeMirror, layout: MapLayout, codec: Codec<T, never>, time: TimeEstimate) {
+  constructor(mirror: TreeMirror, layout: MapLayout, codec: Codec<T, never>, time: TimeEstimate, isOrdered: boolean) {
     this.time = time;
     this.lateDeadlines = oneIn(time.scope, LateDeadlines);
+    if (isOrdered) this.#order = new KeyOrder({ items: this.#entries, others: this.unreadable }, time.scope);
     this.#mirror = mirror;
     this.#layout = layout;
     this.#decode = octetsDecoder(codec);
@@ -181,6 +188,7 @@ export class Contents<T> {
       const key = layout.entryAt(error.path ?? '');
       if (key === undefined) return;
       this.unreadable.set(key, error);
+      this.#order?.changed(key);
       this.listener?.unreadable(error, key);
     });
   }
@@ -245,6 +253,19 @@ export class Contents<T> {
     for (const key of this.#unreadableKeys()) throw this.unreadable.get(key);
   }
 
+  /** Undefined unless the map is ordered. */
+  list({ first, prefix, limit }: KeyRange): [string, T][] | undefined {
+    if (this.#order === undefined) return undefined;
+    const page: [string, T][] = [];
+    for (const [key, entry] of this.#order.from(first)) {
+      if (page.length === limit || !key.startsWith(prefix)) break;
+      const value = this.#valueOf(entry?.slot);
+      if (value !== undefined) page.push([key, value]);
+      else if (this.#isUnreadable(key)) throw this.unreadable.get(key);
+    }
+    return page;
+  }
+
   /** Whether the deadline of a key has passed, although its entry still exists. */
   hasExpired(key: string): boolean {
     const deadline = this.deadlineOf(key);
@@ -286,6 +307,7 @@ export class Contents<T> {
           this.memory.checkRoom(this.#layout.path, this.#entries.size);
         }
         this.apply();
+        this.#order?.complete();
       }
     }
   }
@@ -376,6 +398,7 @@ export class Contents<T> {
       entry = new Entry(detached(key));
       entry.expiry = this.#orphans.get(key);
       this.#entries.set(entry.key, entry);
+      this.#order?.changed(entry.key);
       this.#orphans.delete(key);
       if (this.#entries.size === SMALL_MAP + 1) this.#rewritten.clear();
     } else if (isWritten && this.#entries.size <= SMALL_MAP) this.#rewritten.set(detached(path), entry);
@@ -399,6 +422,7 @@ export class Contents<T> {
     if (write === null) {
       if (this.unreadable.get(key)?.code === 'MARSHALLING_ERROR') this.unreadable.delete(key);
       this.#entries.delete(key);
+      this.#order?.changed(key);
       if (entry.expiry !== undefined) this.#orphans.set(key, entry.expiry);
     } else {
       if (this.unreadable.size > 0) this.unreadable.delete(key);
@@ -444,6 +468,7 @@ export class Contents<T> {
   #decoded(data: Octets | null, entry: Entry<T>): T | Binary<T> {
     const value = this.#decode(data ?? ('' as Octets));
     const size = { data: entry.key.length, objects: ENTRY_BYTES, isOpaque: false };
+    if (this.#order !== undefined) size.objects += ORDER_BYTES;
     if (this.#rewritten.size > 0) size.objects += BY_PATH_BYTES + this.#layout.path.length + entry.key.length;
     const stored = this.#isPlainJson ? frozenJson(value, size) : immutable(value, size);
     entry.data = size.data;

@@ -35,6 +35,7 @@ import { Contents, type MapChange } from './contents.ts';
 import { expiryOf, keepsExpiry, type MapParts, putOf, versionOf } from './draft.ts';
 import { IncrementWrite } from './increment-write.ts';
 import { checkKey, MapLayout } from './layout.ts';
+import { type MapListOptions, rangeOf } from './list-options.ts';
 import { checkRoomForResult, OpenMaps } from './memory-guards.ts';
 import type { MapCall, MapWrite } from './planner.ts';
 import { MapPlanner } from './planner.ts';
@@ -51,11 +52,17 @@ import { MAP_USAGES } from './usages.ts';
 
 const NO_RETURN =
   'the function of update returned undefined: return the value, even if it is unchanged. To delete the key, use map.transaction((tx) => tx.delete(key))';
+const NOT_ORDERED = 'list needs an index of the keys: pass the option ordered: true to SharedMap.open';
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
 export interface SharedMapOptions<T, Input = T> extends WaitOptions {
   /** How the values are stored: `json()`, `text`, `int`, `long`, `decimal`, `bytes`, or your own synchronous codec. */
   readonly codec: Codec<T, Input>;
+  /**
+   * Keeps an index of the keys in this process, which {@link SharedMap.list} needs.
+   * @default false
+   */
+  readonly ordered?: boolean | undefined;
   /** @default the session's clock */
   readonly clock?: Clock | undefined;
 }
@@ -102,7 +109,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const isNode = 'tree' in from;
     // A node replaces its session if the application closes it.
     const source = (): Session | KeptSession => (isNode ? from.session : from);
-    const { clock = clockOf(source()) } = options;
+    const { clock = clockOf(source()), ordered = false } = options;
+    if (typeof ordered !== 'boolean')
+      throw badArgument(`the option ordered must be true or false, not ${show(ordered)}`, this.path);
     const closing = this.#closing.signal;
     const layout = new MapLayout(this.path);
     const omits = (at: string): boolean => layout.isTransient(at);
@@ -110,7 +119,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const mirror = isNode
       ? new NodeMirror(from, this.path, clock, (at, zxid, write) => contents.collect(at, zxid, write))
       : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits, unreadable });
-    const contents: Contents<T> = new Contents(mirror, layout, codec, timeOf({ session: source(), clock }));
+    const contents: Contents<T> = new Contents(mirror, layout, codec, timeOf({ session: source(), clock }), ordered);
     // A map that has ended with its session need not be closed.
     if (mirror instanceof CopiedMirror) void mirror.done.then(() => contents.memory.chargeTo(undefined));
     const catchUp = (session: Session, signal: AbortSignal): Promise<void> | undefined => {
@@ -245,6 +254,16 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Calls `callback` for each entry. */
   forEach(callback: (value: T, key: string, map: this) => void, thisArg?: unknown): void {
     for (const [key, value] of this) callback.call(thisArg, value, key, this);
+  }
+
+  /**
+   * A page of entries, in the order in which `<` compares their keys. The map must have been opened with `ordered: true`.
+   * Like {@link get}, it throws if an entry of the page is unreadable.
+   */
+  list(options?: MapListOptions): [key: string, value: T][] {
+    const page = this.#contents.list(rangeOf(options, this.path));
+    if (page === undefined) throw badArgument(NOT_ORDERED, this.path);
+    return page;
   }
 
   /**

@@ -9,8 +9,13 @@ const COMPARE = 'compare tx.versionOf(key) before tx.delete(key)';
 export const MAP_USAGES = Object.freeze({
   open: {
     call: 'SharedMap.open',
-    takes: ['codec', 'clock', ...WAIT_OPTIONS],
+    takes: ['codec', 'ordered', 'clock', ...WAIT_OPTIONS],
     advice: { ttl: 'pass it to each write' },
+  },
+  list: {
+    call: 'SharedMap.list',
+    takes: ['prefix', 'after', 'limit'],
+    advice: { offset: 'pass the last key of the previous page as after', ordered: 'pass it to SharedMap.open' },
   },
   set: {
     call: 'SharedMap.set',

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createEnsembleNode, ZabError } from 'zab-ensemble';
-import { Counter, Lock } from 'zab-ensemble/recipes';
+import { Counter, Lock, SharedMap, text } from 'zab-ensemble/recipes';
 import { explore } from 'zab-ensemble/testing';
 import { octetsFromText } from 'zab-ensemble/wire';
 
@@ -39,12 +39,15 @@ function serve(thread) {
     const session = await node.openSession();
     const count = await new Lock(session, '/lock').run(() => new Counter(session, '/count').add(1));
     const refusal = await session.delete('/none').catch((error) => error instanceof ZabError && error.code);
+    const map = await SharedMap.open(node, '/map', { codec: text, ordered: true });
+    await Promise.all(['b', 'a'].map((key) => map.set(key, key)));
+    const listed = map.list().join(' ');
     const page = {};
     for (const path of ['', 'app.js', 'style.css']) {
       const response = await fetch(`http://${host}:${adminPort}/${path}`, { headers: { connection: 'close' } });
       page[path || 'index.html'] = await response.text();
     }
-    return { count, refusal, page };
+    return { count, refusal, listed, page };
   });
 }
 

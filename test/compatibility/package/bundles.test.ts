@@ -32,7 +32,7 @@ async function runApp(file: string): Promise<Report> {
   const input = JSON.stringify({ ports: await freePorts(4), stores: join(root, 'test/compatibility/vectors/stores') });
   const report = JSON.parse(run(emptyDirectory(), process.execPath, file, input));
   expect(report).toMatchObject({
-    inProcess: { count: 1, refusal: 'NO_NODE', page },
+    inProcess: { count: 1, refusal: 'NO_NODE', listed: 'a,a b,b', page },
     inThread: { count: 2, refusal: 'NO_NODE', page },
     procedure: 42,
     octets: '\xc3\xa9',

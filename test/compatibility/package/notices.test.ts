@@ -27,8 +27,9 @@ const dependenciesOf = (...directory: string[]): string[] =>
 
 // The runtime dependencies count too, because the embedded worker contains them.
 const bundled = new Set(textsIn('src', /\.(?:ts|cjs|css)$/).flatMap(packagesImportedBy));
-// The worker reads no zoo.cfg.
+// The worker reads no zoo.cfg, and opens no map.
 bundled.delete('properties-file');
+bundled.delete('sorted-btree');
 for (const name of bundled) for (const dependency of dependenciesOf('node_modules', name)) bundled.add(dependency);
 
 const notices = read('dist/THIRD-PARTY-NOTICES.txt');

@@ -399,6 +399,17 @@ test('simulated globals', async () => {
 });
 `;
 
+/** An ordered map requires its library only when it is opened. */
+const orderedMap = (prelude: string): string => `${prelude}
+test('an ordered map', async () => {
+  const node = await library.createEnsembleNode({ storage: library.memoryStorage() });
+  const map = await recipes.SharedMap.open(node, '/map', { codec: recipes.int, ordered: true });
+  await map.set('a', 1);
+  await node.stop();
+  expect(map.list()).toEqual([['a', 1]]);
+});
+`;
+
 test('the first test of the testing guide runs under Jest, whose fake timers can precede the package', () => {
   const config = '{ "jest": { "transform": {}, "testRegex": "\\\\.[cm]js$", "testTimeout": 60000 } }';
   const jest = (directory: string, ...flags: string[]): number[] => {
@@ -411,14 +422,16 @@ test('the first test of the testing guide runs under Jest, whose fake timers can
     'first.cjs': withRequire(firstTest('')),
     'faked.cjs': underFakeTimers(`jest.useFakeTimers();\n${REQUIRES}`),
     'simulated.cjs': SIMULATED_GLOBALS,
+    'ordered.cjs': orderedMap(`${REQUIRES} const recipes = require('zab-ensemble/recipes');`),
   });
-  expect(jest(commonJs)).toEqual([0, 3]);
+  expect(jest(commonJs)).toEqual([0, 4]);
   const modules = directoryWith('jest-esm', {
     'package.json': config,
     'first.mjs': firstTest(''),
     'faked.mjs': underFakeTimers(`import.meta.jest.useFakeTimers();\n${IMPORTS}`),
+    'ordered.mjs': orderedMap(`${IMPORTS} const recipes = await import('zab-ensemble/recipes');`),
   });
-  expect(jest(modules, '--experimental-vm-modules')).toEqual([0, 2]);
+  expect(jest(modules, '--experimental-vm-modules')).toEqual([0, 3]);
 });
 
 test('a TypeScript project can use its types, by either module system, without other types and with `skipLibCheck` off', () => {

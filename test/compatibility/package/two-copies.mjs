@@ -42,12 +42,12 @@ assert.deepEqual(await sorted(taken), ['a', 'b']);
 const passedOn = inBoth(async ({ SharedMap, text }, session, other) => {
   const name = other === esm ? 'a' : 'b';
   const own = await SharedMap.open(session, `/own-${name}`, { codec: text });
-  const foreign = await other.SharedMap.open(session, `/foreign-${name}`, { codec: text });
+  const foreign = await other.SharedMap.open(session, `/foreign-${name}`, { codec: text, ordered: true });
   const queue = new other.Queue(session, `/jobs-${name}`, { codec: text });
   await own.transaction((tx) => tx.put(queue, name));
   await queue.run((job) => own.transaction((tx) => [tx.in(foreign).set('key', job.value), tx.done(job)]));
   await Promise.all([own.close(), foreign.close()]);
-  return foreign.get('key');
+  return foreign.list()[0][1];
 });
 assert.deepEqual(await sorted(passedOn), ['a', 'b']);
 
