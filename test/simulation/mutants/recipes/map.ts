@@ -12,6 +12,15 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 5,
   },
   {
+    name: 'map: the index is not told of a new key',
+    why: 'list omits that key',
+    rule: 'map',
+    file: 'src/recipes/map/contents.ts',
+    find: '      this.#order?.changed(entry.key);\n',
+    replace: '',
+    seeds: 5,
+  },
+  {
     name: 'map: a write resolves before the map shows it',
     why: 'the next get returns the old value',
     rule: 'map',

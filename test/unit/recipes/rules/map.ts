@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { json, SharedMap } from 'zab-ensemble/recipes';
 import type { ExploreOptions } from 'zab-ensemble/testing';
@@ -21,6 +22,8 @@ const textOf = (entries: Iterable<readonly [string, Value]>): string =>
   Array.from(entries, ([key, { id }]) => `${key}=${id}`)
     .sort()
     .join(' ');
+
+const sorted = (map: SharedMap<Value>): [string, Value][] => [...map].sort(([a], [b]) => (a < b ? -1 : 1));
 
 /** The states that the entries have had, according to the committed history. */
 class History {
@@ -100,7 +103,7 @@ function write(map: SharedMap<Value>, id: string, { chance }: Client): Promise<u
 
 function open({ source, node, chance, clock }: Client): Promise<SharedMap<Value>> {
   const session = chance.chance(0.5) || node ? source : atOldServers(source, withoutEventZxids);
-  return SharedMap.open(node && chance.chance(0.7) ? node : session, ROOT, { codec: json(), clock });
+  return SharedMap.open(node && chance.chance(0.7) ? node : session, ROOT, { codec: json(), ordered: true, clock });
 }
 
 /** Uses a map until its node stops. */
@@ -131,6 +134,9 @@ async function use(map: SharedMap<Value>, history: History, client: Client, next
     if (broken.length > 0) throw broken[0];
     if (textOf(map) !== textOf(replayed))
       throw new Error(`CompleteEvents: they add up to ${textOf(replayed)}, not ${textOf(map)}`);
+    // Some rounds skip this, so that the index also has to follow by itself.
+    if (index % 2 === 0 && !isDeepStrictEqual(map.list(), sorted(map)))
+      throw new Error(`Listed: list shows ${map.list().map(([key]) => key)}, but the map ${textOf(map)}`);
     history.check();
     await client.sleep(client.chance.between(1, 80));
   }
@@ -157,8 +163,8 @@ const withOptions =
   };
 
 /**
- * A map shows only states that were committed, in order, and its events add up to them. Writes are serializable,
- * applied once and visible when they resolve.
+ * A map shows only states that were committed, in order, and its events and its list agree with them. Writes are
+ * serializable, applied once and visible when they resolve.
  */
 export const map: Rule = withOptions({});
 export const mapWithThreads: Rule = withOptions({ simulation: { threadLatency: [0.01, 5] } });
