@@ -124,6 +124,37 @@ const KEYS: Case[] = [
   }),
 ];
 
+const openOrdered = async (stage: Stage): Promise<SharedMap<unknown>> =>
+  stage.own(await SharedMap.open(stage.source, stage.path, { codec: json(), ordered: true }));
+
+/** Lists 50 entries from a place that varies with `i`, and returns the first. */
+const pageOf = (map: SharedMap<unknown>, i: number): unknown =>
+  map.list({ prefix: 'key-', after: `key-1${i % 997}`, limit: 50 })[0];
+
+const LISTS: Case[] = [
+  timed('map.open with n keys, ordered, each', BOTH, 2000, async (stage, n) => {
+    await fill(stage, n);
+    return stage.once(n, () => openOrdered(stage));
+  }),
+  timed('map.set and delete of n keys, ordered, each', NODE, 1000, async (stage, n) => {
+    const map = await openOrdered(stage);
+    return stage.once(n, async () => {
+      await inBatches(n, (i) => map.set(`key-${i}`, user(i)));
+      await inBatches(n, (i) => map.delete(`key-${i}`));
+    });
+  }),
+  timed('map.list of a page among n keys', NODE, 2000, async (stage, n) => {
+    await fill(stage, n);
+    const map = await openOrdered(stage);
+    return stage.read((i) => pageOf(map, i));
+  }),
+  timed('map.set of a new key and list among n keys', BOTH, 2000, async (stage, n) => {
+    await fill(stage, n);
+    const map = await openOrdered(stage);
+    return stage.repeat(1, (turn) => map.set(`key-${turn}-new`, turn).then(() => pageOf(map, turn)));
+  }),
+].map((given) => ({ ...given, isMissing: !('list' in SharedMap.prototype) }));
+
 const TRANSACTIONS: Case[] = [
   timed('map.transaction on n keys, each', SESSIONS, 100, async (stage, n) => {
     const map = await counts(stage, n);
@@ -211,4 +242,4 @@ const CROWDS: Case[] = [
   }),
 ];
 
-export const MAPS: readonly Case[] = [...VALUES, ...KEYS, ...TRANSACTIONS, ...INCREMENTS, ...CROWDS];
+export const MAPS: readonly Case[] = [...VALUES, ...KEYS, ...LISTS, ...TRANSACTIONS, ...INCREMENTS, ...CROWDS];
