@@ -307,7 +307,6 @@ export class Contents<T> {
           this.memory.checkRoom(this.#layout.path, this.#entries.size);
         }
         this.apply();
-        this.#order?.complete();
       }
     }
   }

@@ -34,14 +34,9 @@ export class KeyOrder<Item> {
     if (!this.#isFollowing) void this.#follow();
   }
 
-  /** Brings the tree up to date now. */
-  complete(): void {
-    while (this.#backlog.length > 0) this.#update(this.#backlog.pop()!);
-  }
-
-  /** The keys from `first` on, with their items. The source must not change during the iteration. */
+  /** The keys from `first` on, with their items, after finishing the backlog. The source must not change meanwhile. */
   from(first: string): Iterable<[string, Item | undefined]> {
-    this.complete();
+    while (this.#backlog.length > 0) this.#update(this.#backlog.pop()!);
     return this.#tree.entries(first);
   }
 
