@@ -46,6 +46,8 @@ export interface ResolvedOptions extends ReplicaSettings {
   readonly transport: Transport;
   readonly storage: Storage;
   readonly clock: Clock;
+  /** Whether all servers read the same wall clock, as in a test ensemble. */
+  readonly hasSharedClock: boolean;
   readonly random: Random;
   readonly logger: Logger;
   /** Gets the lines about the application's listeners, jobs and procedures. It differs only in a test ensemble. */
@@ -135,6 +137,7 @@ export function resolveOptions(
     transport: seam('transport', options.transport),
     storage: seam('storage', options.storage),
     clock: checkedClock(seam('clock', options.clock)),
+    hasSharedClock: false,
     random: seam('random', options.random),
     logger,
     applicationLogger: logger,

@@ -47,6 +47,7 @@ export class Pings implements LinkExtension {
   readonly #peer: Peer;
   readonly #clock: Clock;
   readonly #host: ExtensionHost;
+  readonly #hasSharedClock: boolean;
   /** Pings every learner, after this turn. */
   readonly #pingSoon: () => void;
   readonly #warnings = new LogThrottle();
@@ -60,12 +61,13 @@ export class Pings implements LinkExtension {
    */
   #completeAt = Number.NEGATIVE_INFINITY;
 
-  constructor(host: ExtensionHost) {
+  constructor(host: ExtensionHost, hasSharedClock: boolean) {
     const { peer, clock } = host;
     this.#pingSoon = deferOnce(clock, () => host.step(() => peer.pingLearners()));
     this.#peer = peer;
     this.#clock = clock;
     this.#host = host;
+    this.#hasSharedClock = hasSharedClock;
     this.time = new EnsembleTime(clock, {
       isVoter: (id) => peer.config.quorum.isVoter(id),
       stepped: () => this.#askAgain(),
@@ -173,6 +175,8 @@ export class Pings implements LinkExtension {
   }
 
   #read(id: number, wall: number, since: number): void {
+    // Old readings of a shared clock would outvote a test that has just set it.
+    if (this.#hasSharedClock) return;
     this.time.read(id, wall, since);
     // Before a leader has a quorum, its own clock might win and replace the time of the last leader.
     if (this.#isLeader && this.#peer.serving) this.time.vote();

@@ -175,7 +175,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
     });
     this.#peer = wiring.peer({ ensemble, history: this.#history, out: this.#out, machine: this.#state });
     const host = this.#extensionHost();
-    this.#pings = new Pings(host);
+    this.#pings = new Pings(host, options.hasSharedClock);
     const learnerSpace = new LearnerSpace(host, options.storage);
     this.#logTransfers = new LogTransfers(options, host, learnerSpace);
     this.#extensions = [this.#pings, learnerSpace, ...wiring.extensions.map((create) => create(host))];

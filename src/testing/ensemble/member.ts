@@ -71,7 +71,8 @@ export class Member {
       const error = line[2]?.error;
       if (line[1] === LISTENER_FAILED && Object(error).code !== 'NODE_STOPPED') this.#events.listenerFailed(error);
     };
-    const { node, replica, guided } = assembleNode({ ...quiet, applicationLogger }, { services: [observer] });
+    const options = { ...quiet, applicationLogger, hasSharedClock: true };
+    const { node, replica, guided } = assembleNode(options, { services: [observer] });
     node.closed.catch(() => {});
     const membership = this.#fleet?.attach(this, { node, replica, guided });
     this.#links = guided;
