@@ -1,7 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { SCHEDULE } from '../../base/model/recipe-names.ts';
-import { sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { unlessUnknown } from '../runtime/retry.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -65,11 +64,15 @@ export class Pacer {
     return { time: due, isDue: true, accounted: before < due ? Math.max(last, before) : last, now };
   }
 
-  /** Waits out the backoff of a run, and resolves to the time. A wrong clock cannot prolong the wait. */
+  /** Waits out the backoff of a run, and resolves to the time. A step of that time can only shorten the wait. */
   async backOff({ ended = 0, delay = 0 }: OpenRun, signal: AbortSignal): Promise<number> {
-    const left = Math.min(ended + delay - (await this.#poll.roughly(signal)), delay);
-    if (left > 0) await sleep(this.#clock, left, signal);
-    return this.#poll.now(POLL_TO_START, signal);
+    for (let end = this.#clock.now() + delay; ;) {
+      const agreed = await this.#poll.roughly(signal);
+      const now = this.#clock.now();
+      end = Math.min(end, now + ended + delay - agreed);
+      if (end <= now) return this.#poll.now(POLL_TO_START, signal);
+      await this.#poll.wait(Math.ceil(end - now), signal);
+    }
   }
 }
 
