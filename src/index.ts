@@ -17,7 +17,7 @@ export type { FleetOptions, SingleServerOptions } from './api/fleet-options.ts';
 export type { JoinOptions } from './api/join-options.ts';
 export type { NodeSession } from './api/kept-session.ts';
 export type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './api/members.ts';
-export type { EnsembleNode, NodeEvents, Role } from './api/node.ts';
+export type { EnsembleNode, NodeEvents, Readiness, ReadinessState, Role } from './api/node.ts';
 export type { PortableNodeOptions } from './api/node-options.ts';
 export type {
   CallOptions,

@@ -15,6 +15,19 @@ import type { WatchEvent, WatchOptions } from './watches.ts';
  */
 export type Role = 'stopped' | 'looking' | 'leading' | 'following' | 'observing';
 
+/**
+ * `serving` if an instance should get requests, and otherwise why it should not. `shutting down` also covers a node that
+ * has stopped or failed. The body of `/readyz` starts with the same words.
+ */
+export type ReadinessState = 'serving' | 'not serving' | 'not admitted' | 'cut off' | 'shutting down';
+
+/** The result of {@link EnsembleNode.readiness}. */
+export interface Readiness {
+  /** Whether the state is `serving`. `/readyz` then responds with 200, and otherwise with 503. */
+  readonly isReady: boolean;
+  readonly state: ReadinessState;
+}
+
 /** The events of an {@link EnsembleNode}, with their arguments. */
 export interface NodeEvents {
   /** The role changed. */
@@ -175,4 +188,12 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
   changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet>;
   /** Returns the counters and gauges of this node by name, for monitoring. Counters accumulate from the start. */
   metrics(): Readonly<Record<string, number>>;
+  /**
+   * Resolves to the text of `/metrics`, for a route of the application. It needs no port, and works in every state of
+   * the node. It omits the families `process_*` and ends with a newline, so it can be joined with prom-client's text.
+   * ACLs do not apply, so its labels name queues, schedules and top-level znodes.
+   */
+  metricsText(): Promise<string>;
+  /** Returns what `/readyz` answers, for a probe on the application's own port. It needs no port, and never throws. */
+  readiness(): Readiness;
 }

@@ -1,3 +1,4 @@
+import { metricsWriter } from '../operations/admin/metrics-text.ts';
 import { AutopilotService } from '../operations/fleet/autopilot-service.ts';
 import { FleetLinks } from '../operations/fleet/fleet-links.ts';
 import { type Engine, LocalNode, type NodeExtras } from '../server/node/ensemble-node.ts';
@@ -50,7 +51,8 @@ import { Observer } from '../zab/roles/observer.ts';
 /** A node with its replica in this thread. */
 export function assembleNode(options: ResolvedOptions, parts: ReplicaParts): AssembledNode<Replica, FleetLinks> {
   const { replica, fleet, services } = replicaSide(options, parts);
-  const node = new LocalNode(options, replica.create, { ...parts, services });
+  const extras: NodeExtras = { ...parts, services, guided: fleet?.get, writeMetrics: metricsWriter() };
+  const node = new LocalNode(options, replica.create, extras);
   return { node, replica: replica.get(), guided: fleet?.get() };
 }
 
@@ -93,22 +95,24 @@ export function assembleApplication(
 ): AssembledNode {
   const own = applicationOptions(options);
   const remote = engineOf((hooks) => new RemoteReplica(own, hooks, parts), parts);
-  const node = new LocalNode(own, remote.create, { ...parts, hasThread: true });
+  const guided = FORMS[options.form].hasAutopilot ? remote.get : undefined;
+  const node = new LocalNode(own, remote.create, { ...parts, guided, writeMetrics: metricsWriter(), hasThread: true });
   return { node, replica: remote.get(), guided: remote.get() };
 }
 
 /** The replica's half of a node. It runs when the application says so over the link. */
 export function assembleReplicaThread(
   options: ResolvedOptions,
-  parts: ReplicaParts & Omit<ReplicaHostParts, 'engine' | 'guided'>,
+  parts: ReplicaParts & Omit<ReplicaHostParts, 'engine' | 'guided' | 'writeMetrics'>,
 ): Replica {
   const { replica, fleet, services } = replicaSide(options, parts);
-  new ReplicaHost(options, { ...parts, engine: replica.create, guided: fleet?.get, services });
+  const writeMetrics = metricsWriter();
+  new ReplicaHost(options, { ...parts, engine: replica.create, guided: fleet?.get, services, writeMetrics });
   return replica.get();
 }
 
 /** What a node has in addition to its options. */
-interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests' | 'guestWatches' | 'hasThread'> {
+interface NodeParts<E extends Engine> extends Pick<NodeExtras, 'services' | 'fleet' | 'sessionRecord' | 'startReport'> {
   /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
   readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }

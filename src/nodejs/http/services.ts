@@ -1,11 +1,9 @@
 import { createServer } from 'node:net';
-import { prometheusText } from '../../base/metrics/prometheus.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
 import { portUnavailable } from '../../io/transport/open-port.ts';
+import { metricsWriter } from '../../operations/admin/metrics-text.ts';
 import type { PageArchive } from '../../operations/admin/page-archive.ts';
 import { anyone } from '../../operations/admin/policy.ts';
-import { readiness } from '../../operations/admin/readiness.ts';
-import { RecipeMetrics } from '../../operations/admin/recipes/metrics.ts';
 import type { Service } from '../../server/node/service.ts';
 import { needsCertificate } from '../../server/options/credentials.ts';
 import type { ResolvedAdmin, ResolvedHttp, ResolvedPrometheus } from '../../server/options/http.ts';
@@ -43,8 +41,9 @@ const probeRoute = (path: string, isLiveness: boolean): Route => ({
   policy: anyone,
   isCrossSite: true,
   answer: ({ host }) => {
-    const state = isLiveness && host.isHung() ? 'application hung' : readiness(host);
-    const passes = isLiveness ? state !== 'application hung' : state === 'serving';
+    const readiness = host.node.readiness();
+    const state = isLiveness && host.isHung() ? 'application hung' : readiness.state;
+    const passes = isLiveness ? state !== 'application hung' : readiness.isReady;
     return { status: passes ? 200 : 503, body: `${state}: server ${host.node.id}, ${host.node.role}\n` };
   },
 });
@@ -82,15 +81,14 @@ function adminService(options: ResolvedAdmin, { archive, ...access }: ServiceCon
 
 /** All routes of the Prometheus port. */
 export function prometheusRoutes({ processMetrics }: ResolvedPrometheus): Route[] {
-  const recipes = new RecipeMetrics();
+  const write = metricsWriter();
   const answer: Route['answer'] = async ({ url, caller, host }) => {
-    const { report } = host;
     const wanted = new Set(url.searchParams.getAll('name[]'));
-    const ofRecipes = await recipes.families(host, caller);
-    const ofProcess = processMetrics ? report.processFamilies() : [];
-    const all = [...caller.visibleMetrics(report.families()), ...ofRecipes, ...ofProcess];
-    const families = wanted.size === 0 ? all : all.filter(({ name }) => wanted.has(name));
-    return { type: 'text/plain; version=0.0.4; charset=utf-8', body: prometheusText(families) };
+    const wants = (family: string): boolean => wanted.size === 0 || wanted.has(family);
+    return {
+      type: 'text/plain; version=0.0.4; charset=utf-8',
+      body: await write(host, { caller, processMetrics, wants }),
+    };
   };
   return [...PROBES, { paths: ['/metrics'], policy: anyone, isCrossSite: true, answer }];
 }

@@ -2,7 +2,7 @@ import type Long from 'long';
 import type { ChangeSet, ChangesOptions } from '../../api/changes.ts';
 import type { NodeSession } from '../../api/kept-session.ts';
 import type { Members, MembersChange, ReconfigureOptions } from '../../api/members.ts';
-import type { EnsembleNode, NodeEvents, Role } from '../../api/node.ts';
+import type { EnsembleNode, NodeEvents, Readiness, Role } from '../../api/node.ts';
 import type { CallOptions } from '../../api/operations.ts';
 import type { Session, SessionOptions } from '../../api/session.ts';
 import type { TreeReader } from '../../api/tree.ts';
@@ -48,9 +48,11 @@ import type { ResolvedOptions } from '../options/resolve.ts';
 import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '../replica/hooks.ts';
 import type { SavedState } from '../replica/restore.ts';
 import { ChangeStreams } from './changes/change-streams.ts';
+import type { Guided } from './guidance.ts';
 import { NodeLifecycle } from './lifecycle.ts';
 import { BudgetWatch } from './memory/budget-watch.ts';
 import { PortOpening } from './port-opening.ts';
+import { readinessOf } from './readiness.ts';
 import { isByAutopilot, leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { PortName, Service, ServiceHost } from './service.ts';
 import { AbandonedSessions, type SessionRecord } from './sessions/abandoned.ts';
@@ -109,12 +111,20 @@ export interface Engine extends ReplicaControl {
   shutdownBegun?(): void;
   /** The open ports, if they belong to a node in another thread. */
   readonly ports?: EnsembleNode['ports'];
+  /** Whether the client port of a node in another thread serves read-only clients. */
+  readonly isReadOnly?: boolean;
+  /** Asks a node in another thread, which has the measurements. Resolves to null unless that thread runs. */
+  metricsText?(): Promise<string | null>;
 }
 
 type Guests = SessionHolder & { readonly isHung: boolean };
 
-/** What only some nodes have. */
+/** What the layers above give to a node. */
 export interface NodeExtras {
+  /** Writes the result of {@link EnsembleNode.metricsText}. */
+  readonly writeMetrics: (host: ServiceHost) => Promise<string>;
+  /** For an instance of a fleet: what takes its guidance. It is called once the engine exists. */
+  readonly guided?: () => Guided;
   readonly services?: readonly Service[];
   readonly fleet?: ServiceHost['fleet'];
   /** Creates the holder for the sessions of an application in another thread. */
@@ -157,6 +167,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #servesClients: boolean;
   readonly #services: readonly Service[];
   readonly #serviceHost: ServiceHost;
+  readonly #writeMetrics: NodeExtras['writeMetrics'];
+  readonly #guided: NodeExtras['guided'];
   readonly #opening: PortOpening;
   /** All parts of this process that have sessions. */
   readonly #holders: readonly SessionHolder[];
@@ -181,12 +193,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #resolveStart: () => void = () => {};
   #rejectStart: (error: unknown) => void = () => {};
 
-  constructor(
-    options: ResolvedOptions,
-    engine: (hooks: ReplicaHooks) => Engine,
-    { services = [], fleet, guests, guestWatches, sessionRecord, startReport, hasThread = false }: NodeExtras = {},
-  ) {
+  constructor(options: ResolvedOptions, engine: (hooks: ReplicaHooks) => Engine, extras: NodeExtras) {
     super(logListenerErrors(options.applicationLogger));
+    const { services = [], fleet, guests, guestWatches, sessionRecord, startReport, hasThread = false } = extras;
+    this.#writeMetrics = extras.writeMetrics;
+    this.#guided = extras.guided;
     this.#services = services;
     this.#startReport = startReport;
     this.#outage = new Timer(options.clock);
@@ -646,6 +657,20 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       watches: this.#watches.size,
       watchEvents: this.#watches.delivered,
     };
+  }
+
+  async metricsText(): Promise<string> {
+    return (await this.#engine.metricsText?.()) ?? this.#writeMetrics(this.#serviceHost);
+  }
+
+  readiness(): Readiness {
+    const state = readinessOf(this.#serviceHost, this.#guided?.(), this.isReadOnly);
+    return { isReady: state === 'serving', state };
+  }
+
+  /** Whether the client port serves read-only clients, because the server has no quorum. */
+  get isReadOnly(): boolean {
+    return this.#engine.isReadOnly ?? this.#port.sessions.readOnly;
   }
 
   // ---- replica hooks ----

@@ -82,6 +82,8 @@ export const NO_VERDICT: Verdict = { failuresTolerated: 0, released: [] };
 export interface Guided {
   /** Must first be called before the replica starts. */
   guide(guidance: Guidance): void;
+  /** The last argument of `guide`. */
+  readonly guidance: Guidance | undefined;
   /** The verdict that the replica has reached as the leader, or has last heard from its leader. */
   readonly verdict: Verdict;
   /** Can be called in the replica's turn. */

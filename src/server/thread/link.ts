@@ -81,7 +81,10 @@ export type ToApplication =
       readonly staleness?: number;
       /** What the start waits for, while the replica does not serve the application. */
       readonly startStep?: string;
+      readonly isReadOnly: boolean;
     }
+  /** The response to `writeMetrics`. */
+  | { readonly kind: 'metricsText'; readonly id: number; readonly result: string | ErrorRecord }
   | { readonly kind: 'listWatches' }
   | { readonly kind: 'budget'; readonly budget: Budget }
   | { readonly kind: 'cutOff'; readonly isCutOff: boolean }
@@ -102,6 +105,7 @@ export type ToReplica =
   | PacketsMessage
   | { readonly kind: 'guide'; readonly guidance: Guidance }
   | { readonly kind: 'readBatch'; readonly id: number; readonly query: LogQuery }
+  | { readonly kind: 'writeMetrics'; readonly id: number }
   | { readonly kind: 'start' }
   /** The size of the tree that the application's thread can hold. */
   | { readonly kind: 'canHold'; readonly bytes: number }

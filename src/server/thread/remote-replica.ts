@@ -56,10 +56,12 @@ export class RemoteReplica implements Engine, Guided {
   epoch = 0;
   serving = false;
   hasLeases = false;
+  isReadOnly = false;
   readonly contact: Contact;
   tree = new ZnodeTree();
   servers: readonly ConfigServer[];
   readonly self: ConfigServer;
+  guidance: Guidance | undefined;
   verdict: Verdict = NO_VERDICT;
   budget = NO_BUDGET;
   startStep = STARTING_THREAD;
@@ -82,6 +84,8 @@ export class RemoteReplica implements Engine, Guided {
   readonly #window: RequestWindow;
   /** Reads of the log in flight, by id. */
   readonly #reads = new Map<number, LogBatchDone>();
+  /** Requests for the text of the metrics, by id. */
+  readonly #scrapes = new Map<number, PromiseWithResolvers<string | null>>();
   #lastRead = 0;
   /** Bytes of packets that were read and not yet acknowledged. */
   #unacknowledged = 0;
@@ -92,7 +96,6 @@ export class RemoteReplica implements Engine, Guided {
   #metricsReadAt = 0;
   /** The messages that arrive now were sent after this time, however long this thread has left them unread. */
   #sentAfter = 0;
-  #guidance: Guidance | undefined;
   #capacity = Number.POSITIVE_INFINITY;
   #hasEnded = false;
   #stopped: (() => void) | null = null;
@@ -127,7 +130,7 @@ export class RemoteReplica implements Engine, Guided {
       (message) => inbox.add(() => this.#guarded(message), message.kind === 'packets' && message.generation === 0),
       (error) => inbox.add(() => this.#ended(error), false),
     );
-    if (this.#guidance !== undefined) this.guide(this.#guidance);
+    if (this.guidance !== undefined) this.guide(this.guidance);
     if (Number.isFinite(this.#capacity)) this.canHold(this.#capacity);
     this.#link.post({ kind: 'start' });
     this.#options.clock.defer(() => done(null));
@@ -141,6 +144,7 @@ export class RemoteReplica implements Engine, Guided {
     const link = this.#link;
     if (link === null) return this.#options.clock.defer(done);
     this.#stopped = () => link.close(done);
+    for (const { resolve } of this.#scrapes.values()) resolve(null);
     if (this.#hasEnded) this.#options.clock.defer(this.#stopped);
     else link.post({ kind: 'stop' });
   }
@@ -178,12 +182,20 @@ export class RemoteReplica implements Engine, Guided {
 
   metrics(): Record<string, number> {
     const queued = (this.#metrics.queued ?? 0) + this.#window.queue.length;
-    const ofFleet = this.#guidance && fleetMetrics(this.serving ? this.verdict : NO_VERDICT);
+    const ofFleet = this.guidance && fleetMetrics(this.serving ? this.verdict : NO_VERDICT);
     return { ...this.#metrics, queued, ...ofFleet };
   }
 
+  async metricsText(): Promise<string | null> {
+    if (this.#link === null || this.#hasEnded || this.#stopped !== null) return null;
+    const [id, scrape] = [++this.#lastRead, Promise.withResolvers<string | null>()];
+    this.#scrapes.set(id, scrape);
+    this.#link.post({ kind: 'writeMetrics', id });
+    return scrape.promise.finally(() => this.#scrapes.delete(id));
+  }
+
   guide(guidance: Guidance): void {
-    this.#guidance = guidance;
+    this.guidance = guidance;
     if (!this.#hasEnded) this.#link?.post({ kind: 'guide', guidance });
   }
 
@@ -252,6 +264,10 @@ export class RemoteReplica implements Engine, Guided {
         return this.#batchRead(message.id, message.error && errorOf(message.error), message.batch);
       case 'metrics':
         return this.#onMetrics(message);
+      case 'metricsText': {
+        const { resolve, reject } = this.#scrapes.get(message.id)!;
+        return typeof message.result === 'string' ? resolve(message.result) : reject(errorOf(message.result));
+      }
       case 'listWatches':
         return this.#link?.post({ kind: 'watches', listing: this.#hooks.listWatches?.() ?? null });
       case 'budget':
@@ -273,8 +289,9 @@ export class RemoteReplica implements Engine, Guided {
     }
   }
 
-  #onMetrics({ metrics, staleness, startStep }: Extract<ToApplication, { kind: 'metrics' }>): void {
+  #onMetrics({ metrics, staleness, startStep, isReadOnly }: Extract<ToApplication, { kind: 'metrics' }>): void {
     this.#metrics = metrics;
+    this.isReadOnly = isReadOnly;
     this.#sentAfter = this.#metricsReadAt;
     this.#metricsReadAt = this.#options.clock.now();
     if (this.serving) this.#confirm(staleness);

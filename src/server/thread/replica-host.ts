@@ -7,12 +7,11 @@ import type { TimerHandle } from '../../seams/clock.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { type Engine, LocalNode, type NodeExtras } from '../node/ensemble-node.ts';
 import type { Guided } from '../node/guidance.ts';
-import type { Service } from '../node/service.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { HolderHost, ReplicaHooks } from '../replica/hooks.ts';
 import type { LogQuery } from '../replica/log-batches.ts';
 import { ReplicationLimits } from '../replica/replication-limits.ts';
-import { errorRecord } from './error-record.ts';
+import { type ErrorRecord, errorRecord } from './error-record.ts';
 import { GuestSessions } from './guest-sessions.ts';
 import type { ApplicationLink, PacketsMessage, ToReplica } from './link.ts';
 import { ANY_LENGTH } from './packet-output.ts';
@@ -25,13 +24,9 @@ const MAX_UNREAD = 64 << 20;
 const METRICS_PERIOD = 500;
 
 /** The parts of a {@link ReplicaHost}. */
-export interface ReplicaHostParts {
+export interface ReplicaHostParts extends Pick<NodeExtras, 'writeMetrics' | 'guided' | 'services' | 'fleet'> {
   readonly link: ApplicationLink;
   readonly engine: (hooks: ReplicaHooks) => Engine;
-  /** For an instance of a fleet: what takes the application's guidance. It is called once the engine exists. */
-  readonly guided?: () => Guided;
-  readonly services?: readonly Service[];
-  readonly fleet?: NodeExtras['fleet'];
   readonly maxUnread?: number;
   /** How long the sessions of an unresponsive application are kept alive, in ms. @default 60000 */
   readonly hangTimeout?: number;
@@ -62,7 +57,7 @@ export class ReplicaHost {
   #silence = 0;
 
   constructor(options: ResolvedOptions, parts: ReplicaHostParts) {
-    const { link, engine, services, fleet, hangTimeout = 60_000, lines } = parts;
+    const { link, engine, hangTimeout = 60_000, lines } = parts;
     // A single transaction is no backlog, however large.
     const maxUnread = parts.maxUnread ?? Math.max(MAX_UNREAD, 2 * options.maxRequestBytes);
     const limits = new ReplicationLimits(options);
@@ -89,7 +84,7 @@ export class ReplicaHost {
       return this.#guests;
     };
     this.#watchQuery = new WatchQuery(options.clock, () => link.post({ kind: 'listWatches' }));
-    const extras: NodeExtras = { services, fleet, guests: newGuests, guestWatches: () => this.#watchQuery.ask() };
+    const extras: NodeExtras = { ...parts, guests: newGuests, guestWatches: () => this.#watchQuery.ask() };
     this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, extras);
     const guided = parts.guided?.();
     this.#guided = guided;
@@ -122,6 +117,8 @@ export class ReplicaHost {
         return;
       case 'readBatch':
         return this.#readBatch(message.id, message.query);
+      case 'writeMetrics':
+        return this.#writeMetrics(message.id);
       case 'listens':
         this.#isListening = message.isListening;
         return this.#feed.flush();
@@ -170,6 +167,11 @@ export class ReplicaHost {
     );
   }
 
+  #writeMetrics(id: number): void {
+    const answer = (result: string | ErrorRecord): void => this.#link.post({ kind: 'metricsText', id, result });
+    this.#node.metricsText().then(answer, (error: unknown) => answer(errorRecord(asError(error))));
+  }
+
   /** A blocked application gets no metrics, so that they do not pile up. */
   #postMetrics(): void {
     this.#checkForHang();
@@ -181,6 +183,7 @@ export class ReplicaHost {
         metrics: this.#node.metrics(),
         staleness: this.#engine.contact?.staleness,
         startStep: this.#feed.generation === 0 ? this.#node.startStep : undefined,
+        isReadOnly: this.#node.isReadOnly,
       });
     }
     const { clock } = this.#options;

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { backup, history, openAt, restore } from 'zab-ensemble';
 import { createTestEnsemble, explore } from 'zab-ensemble/testing';
-import { alone, amongZnodes, type Case, NODE, timed } from './case.ts';
+import { alone, amongZnodes, type Case, NODE, REPLICAS, timed } from './case.ts';
 import { startSchedules } from './recipes.ts';
 import { all, backlog, countOf, fill, queueOf } from './shapes.ts';
 import type { Stage } from './stage.ts';
@@ -85,6 +85,16 @@ const REQUESTS: Case[] = [
   request('/commands/dump', 'n sessions, each', 50, (stage, n) => stage.sessions(n)),
 ];
 
+const MONITORING: Case[] = [
+  amongZnodes('node.readiness, n znodes', REPLICAS, 2000, (stage) =>
+    stage.repeat(1, () => assert.ok(stage.node.readiness().isReady)),
+  ),
+  timed('node.metricsText, a queue of n', REPLICAS, 2000, async (stage, n) => {
+    await backlog(stage, n);
+    return stage.repeat(1, () => stage.node.metricsText());
+  }),
+];
+
 const TESTS: Case[] = [
   timed('test fleet of n starts and fails over, each', ['testing'], 3, (stage, size) =>
     stage.once(size, async () => {
@@ -99,4 +109,7 @@ const TESTS: Case[] = [
   ),
 ];
 
-export const OPERATIONS: readonly Case[] = [...[...FILES, ...COMMANDS, ...REQUESTS].map(alone), ...TESTS];
+export const OPERATIONS: readonly Case[] = [
+  ...[...FILES, ...COMMANDS, ...REQUESTS, ...MONITORING].map(alone),
+  ...TESTS,
+];

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
@@ -43,6 +43,8 @@ export class Runner {
     // The examples are inside this package, so they can import it by its name.
     const exports = { '.': './zab-ensemble.js', './*': './zab-ensemble-*.js' };
     writeFileSync(join(this.#root, 'package.json'), JSON.stringify({ name: 'zab-ensemble', type: 'module', exports }));
+    mkdirSync(join(this.#root, 'node_modules'));
+    symlinkSync(fromRoot('node_modules/prom-client'), join(this.#root, 'node_modules', 'prom-client'), 'junction');
     const entry = {
       'zab-ensemble': 'src/index.ts',
       'zab-ensemble/recipes': 'src/recipes/index.ts',

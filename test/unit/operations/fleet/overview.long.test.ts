@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { type FleetOverview, fleetOverview } from '../../../../src/operations/admin/fleet-overview.ts';
-import { readiness } from '../../../../src/operations/admin/readiness.ts';
 import { fleetOf } from '../../../../src/operations/fleet/autopilot-service.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { SimVolume } from '../../../simulation/sim/volume.ts';
@@ -174,6 +173,6 @@ test('a leader that was deposed during a pause is not ready, and reports no heal
   const deposed = rig.leader!;
   deposed.machine.pause(8000);
   await rig.kernel.sleep(8005);
-  expect([deposed.server!.role, readiness(deposed.host!)]).toEqual(['leading', 'cut off']);
+  expect([deposed.server!.role, deposed.host!.node.readiness().state]).toEqual(['leading', 'cut off']);
   expect((await seenBy(rig, deposed)).state).toBe('no quorum');
 });

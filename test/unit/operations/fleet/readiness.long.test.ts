@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { type Readiness, readiness } from '../../../../src/operations/admin/readiness.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { shutDownSlowly, started, within, withRole } from './steps.ts';
 
-/* What /readyz says in each state of an instance. All times are simulated. */
+/* What /readyz and `node.readiness()` say in each state of an instance. All times are simulated. */
 
-const stateOf = ({ host }: SimInstance): Readiness => readiness(host!);
+/** The application's state, or both states if the replica's thread, which answers /readyz, has another. */
+function stateOf({ host, node }: SimInstance): string {
+  const [ofCall, ofRoute] = [node!.readiness().state, host!.node.readiness().state];
+  return ofCall === ofRoute ? ofCall : `${ofCall}, but /readyz says ${ofRoute}`;
+}
 
 /** From the first to the third failed probe of examples/fleet/kubernetes.yaml, in ms. */
 const PROBE_WINDOW = 4000;
@@ -17,7 +20,7 @@ describe.each([false, true])('thread: %s', (thread) => {
     await rig.kernel.sleep(3500);
     const added = rig.add();
     rig.boot(added);
-    await within(rig, 5000, () => added.server?.serving === true);
+    await within(rig, 5000, () => added.node?.serving === true);
     expect(stateOf(added)).toBe('not admitted');
     await within(rig, 10_000, () => stateOf(added) === 'serving');
     expect(added.server!.members.servers.filter(({ id }) => !rig.sim.servers.includes(id))).toEqual([]);

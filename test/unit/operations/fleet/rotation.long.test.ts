@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { readiness } from '../../../../src/operations/admin/readiness.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import type { Deployment } from '../../../simulation/sim/fleet/environment.ts';
 import { rotation } from '../../../simulation/sim/fleet/rollout.ts';
@@ -69,7 +68,7 @@ test.each<[Deployment['secret'], string]>([
     rig.boot(instance);
     await rig.kernel.sleep(20_000);
     expect(instance.isReady).toBe(false);
-    expect(readiness(instance.host!)).not.toBe('serving');
+    expect(instance.host!.node.readiness().isReady).toBe(false);
     expect(count(rig, /waiting to start: the leader .* uses a secret that this instance does not have/)).not.toBe(0);
     await roll(rig, { secret }, [instance]);
   }

@@ -6,6 +6,7 @@ import { Op } from '../../../../src/base/model/codes.ts';
 import type { Request, WriteRequest } from '../../../../src/base/model/records.ts';
 import { makeZxid, nextZxid } from '../../../../src/base/model/zxid.ts';
 import { decodeRequestBody } from '../../../../src/io/wire/requests.ts';
+import { metricsWriter } from '../../../../src/operations/admin/metrics-text.ts';
 import type { LogLevel } from '../../../../src/seams/logger.ts';
 import { systemClock, systemRandom } from '../../../../src/seams/system-clock.ts';
 import { type Engine, LocalNode } from '../../../../src/server/node/ensemble-node.ts';
@@ -189,7 +190,8 @@ export interface Rig {
 export function makeRig(more: Partial<PortableNodeOptions> = {}): Rig {
   const logged: Logged[] = [];
   let replica: FakeReplica | undefined;
-  const node = new LocalNode(resolveOptions(nodeOptions(more, logged)), (hooks) => (replica = new FakeReplica(hooks)));
+  const engine = (hooks: ReplicaHooks): FakeReplica => (replica = new FakeReplica(hooks));
+  const node = new LocalNode(resolveOptions(nodeOptions(more, logged)), engine, { writeMetrics: metricsWriter() });
   return { node, replica: replica!, logged };
 }
 

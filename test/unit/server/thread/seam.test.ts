@@ -6,6 +6,7 @@ import { Op } from '../../../../src/base/model/codes.ts';
 import type { Octets } from '../../../../src/base/util/bytes.ts';
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import type { WatchEvent } from '../../../../src/index.ts';
+import { metricsWriter } from '../../../../src/operations/admin/metrics-text.ts';
 import type { LocalNode } from '../../../../src/server/node/ensemble-node.ts';
 import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { ReplicaHost } from '../../../../src/server/thread/replica-host.ts';
@@ -35,7 +36,7 @@ class Threads {
     const open = () =>
       openThread(
         (deliver, to) => clock.defer(to === 'replica' ? deliver : () => arrive(deliver)),
-        (link) => new ReplicaHost(resolveOptions(options), { link, engine, maxUnread }),
+        (link) => new ReplicaHost(resolveOptions(options), { link, engine, maxUnread, writeMetrics: metricsWriter() }),
       );
     this.node = assembleApplication(resolveOptions(options), { open }).node;
   }
