@@ -27,7 +27,7 @@ export function metricsWriter(): (host: ServiceHost, scrape?: Scrape) => Promise
   const recipes = new RecipeMetrics();
   return async (host, { caller, processMetrics, wants } = BY_APPLICATION) => {
     const { report } = host;
-    const ofRecipes = await recipes.families(host, caller as Caller);
+    const ofRecipes = await recipes.families(host, caller);
     const ofProcess = processMetrics ? report.processFamilies() : [];
     const all = [...caller.visibleMetrics(report.families()), ...ofRecipes, ...ofProcess];
     return prometheusText(all.filter(({ name }) => wants(name)));

@@ -1,5 +1,6 @@
 import PQueue from 'p-queue';
-import { monotonicNow, setImmediate } from '../../base/util/host-timers.ts';
+import { setImmediate } from '../../base/util/host-timers.ts';
+import type { Clock } from '../../seams/clock.ts';
 import type { Stepwise } from '../../server/client-port/long-reports.ts';
 import type { PortView } from '../../server/client-port/port-view.ts';
 
@@ -45,14 +46,21 @@ const SLICE = 5;
 
 /** Periodically yields to the event loop. */
 export class TimeSlice {
-  #until = monotonicNow() + SLICE;
+  readonly #clock: Clock;
+  #until: number;
+
+  /** A simulated clock stands still during the work, so a run does not depend on the speed of its machine. */
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#until = clock.now() + SLICE;
+  }
 
   get isDue(): boolean {
-    return monotonicNow() > this.#until;
+    return this.#clock.now() > this.#until;
   }
 
   async take(): Promise<void> {
     await nextTurn();
-    this.#until = monotonicNow() + SLICE;
+    this.#until = this.#clock.now() + SLICE;
   }
 }

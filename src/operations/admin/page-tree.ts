@@ -67,7 +67,7 @@ export class PageTree {
     const view = await this.#viewOf(request, '/');
     const found: string[] = [];
     if (wanted === '') return { found, isAll: true };
-    const pause = new TimeSlice();
+    const pause = new TimeSlice(request.host.clock);
     for (const [path] of view.tree.walk('/')) {
       if (path.toLowerCase().includes(wanted) && (await isListed(path, view))) found.push(path);
       if (found.length === LIMITS.found) return { found, isAll: false };

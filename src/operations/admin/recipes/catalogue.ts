@@ -1,5 +1,4 @@
 import { SCHEDULE } from '../../../base/model/recipe-names.ts';
-import { monotonicNow } from '../../../base/util/host-timers.ts';
 import { MapLayout } from '../../../recipes/map/layout.ts';
 import { parentsOf } from '../../../recipes/queues/layout.ts';
 import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
@@ -24,13 +23,13 @@ export class Catalogue {
   #freshUntil = Number.POSITIVE_INFINITY;
 
   find(host: ServiceHost): Promise<Found> {
-    const begin = monotonicNow();
+    const begin = host.clock.now();
     if (this.#search !== undefined && begin < this.#freshUntil) return this.#search;
     this.#freshUntil = Number.POSITIVE_INFINITY;
     this.#search = search(new Reader(host)).finally(() => {
-      const duration = monotonicNow() - begin;
+      const duration = host.clock.now() - begin;
       // A small tree is always searched again.
-      this.#freshUntil = duration < 50 ? 0 : monotonicNow() + REUSE * duration;
+      this.#freshUntil = duration < 50 ? 0 : host.clock.now() + REUSE * duration;
     });
     return this.#search;
   }

@@ -48,7 +48,7 @@ const scheduleSince = (schedule: ScheduleView, now: number): number =>
 export class RecipeMetrics {
   readonly #catalogue = new Catalogue();
 
-  async families(host: ServiceHost, caller: Caller): Promise<Family[]> {
+  async families(host: ServiceHost, caller: Pick<Caller, 'canSee'>): Promise<Family[]> {
     // Old values would hide those of the other instances from a rule that aggregates over them.
     if (!host.node.serving || host.isCutOff()) return [];
     const reader = new Reader(host);

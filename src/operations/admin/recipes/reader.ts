@@ -15,11 +15,12 @@ const EXCERPT_BYTES = 300;
 export class Reader {
   readonly #host: ServiceHost;
   readonly #caller: Caller | undefined;
-  readonly #slice = new TimeSlice();
+  readonly #slice: TimeSlice;
 
   constructor(host: ServiceHost, caller?: Caller) {
     this.#host = host;
     this.#caller = caller;
+    this.#slice = new TimeSlice(host.clock);
   }
 
   get now(): number {

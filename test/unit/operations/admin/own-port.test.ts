@@ -120,3 +120,15 @@ test("the text can be joined with that of prom-client's default metrics", async 
   const response = await fetch(`http://127.0.0.1:${node.ports.prometheus}/metrics`, { method: 'HEAD' });
   expect(response.headers.get('content-type')).toBe(register.contentType);
 });
+
+test('the scan for recipes takes no simulated time, however long it really takes', async () => {
+  const sim = createSimulation({ seed: 1, servers: 1 });
+  await sim.start();
+  const node = sim.node(1);
+  await sim.run(
+    Promise.all(Array.from({ length: 300 }, (_, i) => new Queue(node.session, `/${i}`, { codec: text }).put('a'))),
+  );
+  const before = sim.now;
+  expect(await sim.run(node.metricsText().then(() => sim.now))).toBe(before);
+  sim.close();
+});
