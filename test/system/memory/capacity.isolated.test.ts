@@ -41,7 +41,7 @@ const objects: Use = async (node) => {
 };
 
 const elements =
-  (optionsOf: (key: string) => { id?: string; delay?: number } = () => ({})): Use =>
+  (optionsOf: (key: string) => { id?: string; delay?: number; orderingKey?: string } = () => ({})): Use =>
   async ({ session }) => {
     const queue = new Queue(session, '/data', { codec: text });
     return (key, value) => queue.put(value, optionsOf(key));
@@ -74,10 +74,11 @@ test.each<[string, Use, number]>([
   ['an element of a queue', elements(), 5],
   ['an element with a `delay`', elements(() => ({ delay: HOUR })), 5],
   ['an element with an `id`', elements((id) => ({ id })), 5],
+  ['an element with an `orderingKey`', elements((orderingKey) => ({ orderingKey })), 5],
   ['an element with both', elements((id) => ({ id, delay: HOUR })), 5],
 ])('%s takes the bytes that the page states', async (label, use, path) => {
   const formula = cellOf(label).replaceAll('`', '').replaceAll('×', '*');
-  const stated: number = runInNewContext(formula, { path, data: 10, id: 20 });
+  const stated: number = runInNewContext(formula, { path, data: 10, id: 20, key: 20 });
   const { tree } = await costOf(use, BATCH, 10);
   expect(stated).toBeGreaterThan(0.99 * tree);
   expect(stated).toBeLessThan(1.03 * tree);
