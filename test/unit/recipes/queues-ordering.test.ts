@@ -174,6 +174,31 @@ it('a view that has only a part of the events of a backoff still has the head', 
   expect(new Set(found)).toEqual(new Set(['OPERATION_TIMEOUT']));
 });
 
+it.each(['the head is postponed', 'the call times out'])(
+  'the order holds if %s while a search reads a line',
+  async (what) => {
+    const [holder, session] = [queueOf(await open()), await run(bed.sim.connect())];
+    await run(holder.putAll(numbered(3), A));
+    const job = await next(holder);
+    const exists = session.exists.bind(session);
+    let pause: Promise<unknown> | undefined;
+    session.exists = (async (path, options) => {
+      if (path.includes('/entries/key-'))
+        await (pause ??=
+          what === 'the call times out'
+            ? new Promise((resolve) => bed.sim.clock.setTimer(500, () => resolve(0)))
+            : job.release({ delay: 1000 }));
+      return exists(path, options);
+    }) as Session['exists'];
+    const queue = new Queue(session, PATH, { codec: text });
+    await expect(run(queue.take({ timeout: 200 }))).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT' });
+    expect(pause).toBeDefined();
+    await run(job.release());
+    await bed.sim.advance(2000);
+    expect(await drain(queue)).toEqual(numbered(3));
+  },
+);
+
 it('works with ids, remove, limit and counts, and leaves no znode', async () => {
   const queue = queueOf(await open(), { limit: 4 });
   for (const id of ['a1', 'a2', 'a3', 'a4']) expect(await run(queue.put(id, { id, ...A }))).toBe(true);
