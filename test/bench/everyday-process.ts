@@ -2,7 +2,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FleetOptions } from 'zab-ensemble';
 import { answerCalls } from '../../examples/support/processes.ts';
 
-/* An application of the rows `everyday` and `ordered`: an instance of a fleet, or a client of Redis. It loads only its side's libraries. */
+/*
+ * An application of the rows `everyday` and `ordered`: an instance of a fleet, or a client of Redis. It loads only its
+ * side's libraries.
+ */
 
 export type Operation =
   | 'ordered'

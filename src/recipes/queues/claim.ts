@@ -50,8 +50,8 @@ export class Claim implements Holder {
   readonly token: Long;
   /** Of the element. */
   readonly czxid: Long;
-  /** The data of its znode, and the encoded value in that. */
   readonly data: Uint8Array | null;
+  /** The encoded value, which is `data` without the header of an ordering key. */
   readonly payload: Uint8Array;
   readonly orderingKey: string | undefined;
   /** The attempts before this claim. */

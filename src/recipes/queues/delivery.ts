@@ -42,7 +42,10 @@ export interface Delivery<T> extends Hold {
    * delivery. It also completes an element whose `signal` is aborted, unless the element is `lost`.
    */
   done(operations?: readonly MultiOperation[]): Promise<void>;
-  /** Returns the element to its position. With a `delay` in ms it is redelivered later, after the others, but before those of its ordering key. */
+  /**
+   * Returns the element to its position. With a `delay` in ms it is redelivered later, after the others, but before
+   * those of its ordering key.
+   */
   release(options?: { readonly delay?: number | undefined }): Promise<void>;
   /**
    * Moves the element to the dead letters without further attempts. `reason`, a text or an error, becomes the dead
