@@ -87,9 +87,9 @@ export class ElementBacklog {
   /** The first `count` unclaimed elements that the caller does not skip, including delayed ones that are due. */
   first(count: number, rejections: Rejections, signal: AbortSignal): Promise<ElementName[]> {
     const finding = this.#last.then(async () => {
-      await this.#refresh(signal);
-      if (await this.#delays.release(signal)) await this.#refresh(signal);
       for (;;) {
+        await this.#refresh(signal);
+        if (await this.#delays.release(signal)) await this.#refresh(signal);
         if (!this.#lines.isSettled) await this.#lines.settle(signal);
         const found = this.#firstExcept(count, rejections.skipped(this.#entries));
         if (found.length > 0 || this.#lines.isSettled) return found;

@@ -28,6 +28,8 @@ import type { ElementName } from './layout.ts';
 
 /** The number of czxids that are read at a time over the network. */
 const PAGE = 256;
+/** The most czxids of one line that a search reads before it serves the other keys. */
+const STEP = 4096;
 
 /** An element that can be claimed. */
 export interface Candidate extends ElementName {
@@ -48,10 +50,11 @@ class Line {
   /** The number of its elements, and of those that are postponed. */
   size = 0;
   postponed = 0;
-  /** The earliest elements. */
+  /** The earliest elements: those whose czxids are known, and the others. */
   readonly ranked = new Heap(byArrival);
-  /** The elements that have appeared since `ranked` was filled, and so are later than those. */
-  unranked: ElementName[] = [];
+  unread: ElementName[] = [];
+  /** The elements that have appeared since those were chosen. */
+  later: ElementName[] = [];
   /** Whether it has had a head. */
   hasStarted = false;
 }
@@ -95,7 +98,7 @@ export class Lines {
     line.size++;
     if (entry.due > 0) line.postponed++;
     // A key that is stuck must not accumulate the elements that were removed behind its head.
-    else if (line.unranked.push(entry) > 2 * line.size) line.unranked = line.unranked.filter(this.#exists);
+    else if (line.later.push(entry) > 2 * line.size) line.later = line.later.filter(this.#exists);
     this.#changed.add(line);
   }
 
@@ -121,49 +124,46 @@ export class Lines {
     this.#promoted(entry.name);
   }
 
-  /** Finds the heads of the lines that have changed. No listing may be applied meanwhile, because a part is no view. */
+  /**
+   * Finds the heads of the lines that have changed. A long line can need several calls. No listing may be applied
+   * meanwhile, because a part of one is no view.
+   */
   async settle(signal: AbortSignal): Promise<void> {
-    const [lines, entries]: [Line[], ElementName[]] = [[], []];
-    await inSlices(this.#context, this.#collect(lines, entries));
-    if (lines.length > 0) await inSlices(this.#context, this.#rank(lines, await this.#czxidsOf(entries, signal)));
+    const lines: Line[] = [];
+    await inSlices(this.#context, this.#collect(lines));
+    if (lines.length === 0) return;
+    const entries = lines.flatMap(({ unread }) => unread.slice(-STEP));
+    await inSlices(this.#context, this.#rank(lines, (await this.#withCzxids(entries, signal)).values()));
   }
 
   readonly #exists = ({ name }: ElementName): boolean => this.#entries.has(name);
 
-  /** Collects the lines whose head is not evident, and their elements. */
-  *#collect(lines: Line[], entries: ElementName[]): SlicedWork {
+  /** Collects the lines whose head is not evident. */
+  *#collect(lines: Line[]): SlicedWork {
     for (const line of [...this.#changed]) {
-      if (!this.#findHead(line)) {
-        lines.push(line);
-        for (const entry of line.unranked) entries.push(entry);
-      }
+      if (!this.#findHead(line)) lines.push(line);
       yield;
     }
   }
 
-  *#rank(lines: readonly Line[], czxids: ReadonlyMap<ElementName, Long>): SlicedWork {
+  *#rank(lines: readonly Line[], read: Iterator<Ranked>): SlicedWork {
     for (const line of lines) {
-      const later: ElementName[] = [];
-      for (const entry of line.unranked.splice(0)) {
-        const czxid = czxids.get(entry);
-        if (czxid === undefined) later.push(entry);
-        else line.ranked.push({ entry, czxid });
-        yield;
-      }
-      line.unranked = later.concat(line.unranked);
+      for (const _ of line.unread.splice(-STEP)) yield line.ranked.push(read.next().value);
       this.#findHead(line);
     }
   }
 
-  /** Returns false if that needs the czxids of the unranked elements. */
+  /** Returns false if that needs the czxids of the elements in `unread`. */
   #findHead(line: Line): boolean {
     const { ranked } = line;
     while (ranked.items.length > 0 && !this.#exists(ranked.items[0].entry)) ranked.pop();
     if (line.postponed === 0 && line.size > 0) {
-      if (ranked.items.length === 0) {
-        if (line.size > 1) return false;
-        ranked.push({ entry: line.unranked.splice(0).find(this.#exists)!, czxid: ZXID_NONE });
+      if (ranked.items.length === 0 && line.unread.length === 0) {
+        const entries = line.later.splice(0).filter(this.#exists);
+        if (entries.length === 1) ranked.push({ entry: entries[0], czxid: ZXID_NONE });
+        else line.unread = entries;
       }
+      if (line.unread.length > 0) return false;
       this.promote(ranked.items[0].entry);
     }
     this.#changed.delete(line);
@@ -171,11 +171,11 @@ export class Lines {
   }
 
   /** An element that is gone comes first until the view has lost it too, because it might have been postponed. */
-  async #czxidsOf(entries: readonly ElementName[], signal: AbortSignal): Promise<Map<ElementName, Long>> {
+  async #withCzxids(entries: readonly ElementName[], signal: AbortSignal): Promise<Ranked[]> {
     const context = this.#context;
     const { peek } = internalsOf(context.session);
     const size = peek ? THRESHOLDS.recipeSliceItems : PAGE;
-    const czxids = new Map<ElementName, Long>();
+    const all: Ranked[] = [];
     for (let from = 0; from < entries.length; from += size) {
       await nextSlice(context);
       const page = entries.slice(from, from + size);
@@ -183,8 +183,8 @@ export class Lines {
       const stats = peek
         ? paths.map((path) => peek(path)?.stat)
         : await Promise.all(paths.map((path) => statOf(context, path, signal)));
-      for (const [i, entry] of page.entries()) czxids.set(entry, stats[i]?.czxid ?? ZXID_NONE);
+      for (const [i, entry] of page.entries()) all.push({ entry, czxid: stats[i]?.czxid ?? ZXID_NONE });
     }
-    return czxids;
+    return all;
   }
 }

@@ -295,6 +295,23 @@ it.each([
   expect(namesIn('entries')).toEqual([]);
 });
 
+it('a consumer serves other keys while it sorts a long backlog', async () => {
+  const producer = queueOf(await open());
+  for (const i of numbered(3))
+    await run(
+      producer.putAll(
+        numbered(3000).map((j) => `${i}/${j}`),
+        A,
+      ),
+    );
+  await run(producer.put('b', B));
+  const meter = new Meter(await run(bed.sim.connect()), bed.sim.machine(1).clock);
+  const queue = new Queue(meter.session, PATH, { codec: text });
+  expect((await next(queue)).value).toBe('b');
+  expect(meter.requests).toBeLessThan(4500);
+  for (const value of ['0/0', '0/1']) expect(await run(queue.run((job) => job.value))).toBe(value);
+});
+
 it('the requests for a job depend neither on the keys nor on a backlog', async () => {
   const requests = [];
   for (const size of [150, 1500]) {
