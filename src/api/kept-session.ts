@@ -16,7 +16,7 @@ export interface KeptSessionEvents<Procedures = any> {
   session: [session: Session<Procedures>];
   /** The session ended, other than by `close()` of this object. */
   lost: [session: Session<Procedures>];
-  /** An attempt to open a session failed. It will be retried. */
+  /** An attempt to open a session failed. It will be retried, except after BAD_OPTIONS before the first session. */
   failed: [error: unknown];
   /**
    * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to

@@ -163,10 +163,11 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
 
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    for (let pause = this.#min; !signal.aborted;) {
+    for (let pause = this.#min, hasOpened = false; !signal.aborted;) {
       const began = this.#clock.now();
       try {
         const session = await this.#openUnless(signal);
+        hasOpened = true;
         this.#follow(session);
         this.current = session;
         this.#failure = undefined;
@@ -190,6 +191,8 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
         if (signal.aborted) return;
         this.#failure = error;
         this.emit('failed', error);
+        // Options that have never worked are a mistake in the program, which no retry corrects.
+        if (!hasOpened && error instanceof ZabError && error.code === 'BAD_OPTIONS') this.#closing.abort(error);
         if (this.#clock.now() - began >= SLOW_ATTEMPT) pause = this.#min;
         await sleep(this.#clock, pause, signal).catch(() => {});
         pause = Math.min(2 * pause, this.#max);

@@ -47,6 +47,20 @@ it('retries when no session can be opened, and a wait for one can be aborted', a
   await sim.run(kept.close());
 });
 
+it('gives up on options that have never worked, but not on those that fail later', async () => {
+  const clock = sim.machine(1).clock;
+  const wrong = (): Promise<Session> => sim.connect({ sessionTimeout: 4000 });
+  const mistaken = keepSession(wrong, { clock });
+  await expect(sim.run(mistaken.ready())).rejects.toMatchObject({ code: 'BAD_OPTIONS' });
+  await expect(sim.run(new Lock(mistaken, '/never').acquire())).rejects.toMatchObject({ code: 'BAD_OPTIONS' });
+
+  let attempts = 0;
+  await using kept = keepSession(() => (++attempts === 2 ? wrong() : node.openSession()), { clock });
+  await sim.run(expire(await sim.run(kept.ready())));
+  await sim.until(() => attempts === 3);
+  await sim.run(kept.ready().then(() => kept.close()));
+});
+
 it('makes no listeners of the calls that wait, which would be slow to remove and which the application can remove', async () => {
   const kept = keepSession((signal) => node.openSession({ signal }), { clock: sim.machine(1).clock });
   const calls = [kept.ready(), kept.ready({ timeout: 60_000 })];
