@@ -23,7 +23,10 @@ export interface DeadLetter<T> {
   readonly data: Uint8Array;
   /** The number of attempts that workers started. */
   readonly attempts: number;
-  /** The message of the last error or the reason of `setAside`, up to 1000 characters. Undefined without a reason. */
+  /**
+   * The message of the last error or the reason of `setAside`, up to 1000 characters. Undefined without a reason, or if
+   * a full tree had no room for it.
+   */
   readonly error: string | undefined;
   /** The stack of that error, up to 1000 characters. It is absent if the error had none, and in a simulation. */
   readonly stack?: string;
