@@ -36,7 +36,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/runtime/writer/round.ts',
     find: 'this.calls = next.calls.filter(({ isOver }) => !isOver);',
     replace: 'this.calls = this.#select();',
-    seeds: 200,
+    seeds: 300,
   },
   {
     name: 'serial: a grant does not wait for the maps of its session',
@@ -63,7 +63,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/queues/transacted.ts',
     find: "(result === 'ignored' ? checks : changes).push(...operations);",
     replace: "if (result !== 'ignored') changes.push(...operations);",
-    seeds: 80,
+    seeds: 120,
   },
   {
     name: 'serial: a plan is sent again after a conflict over an id',
@@ -81,7 +81,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/runtime/time.ts',
     find: 'return Math.max(0, this.#offset - proven);',
     replace: 'return 0;',
-    seeds: 40,
+    seeds: 130,
   },
   {
     name: 'serial: a consumer skips elements without a rival',
