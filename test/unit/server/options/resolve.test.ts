@@ -34,6 +34,7 @@ test('defaults are filled in', () => {
   expect(rest).toEqual({
     applicationLogger: logger,
     form: 'member',
+    hasSharedClock: false,
     account: expect.any(MemoryAccount),
     isSet: { maxLearnerBacklog: false, maxOutstanding: false, maxOutstandingBytes: false },
     id: 1,
