@@ -1,5 +1,5 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { synced } from '../runtime/retry.ts';
+import { isRefusal, synced } from '../runtime/retry.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
@@ -82,11 +82,21 @@ export async function retryDeadLetters(context: QueueContext, signal: AbortSigna
   for (let from = 0; from < entries.length; from += PAGE) {
     const page = entries.slice(from, from + PAGE);
     const moves = page.map((entry) => moveOf(context, entry));
-    for (const batch of await inBatches(context, moves, signal)) await enqueueAll(context, batch, signal);
+    for (const batch of await inBatches(context, moves, signal)) await retryBatch(context, batch, signal);
     for (const { name } of page) forgetFailure(context, name);
   }
   sweepFailures(context).catch(() => {});
   return entries.length;
+}
+
+async function retryBatch(context: QueueContext, batch: readonly Move[], signal: AbortSignal): Promise<void> {
+  try {
+    await enqueueAll(context, batch, signal);
+  } catch (error) {
+    // Long ids or a low limit on requests can make a batch too large.
+    if (batch.length === 1 || !isRefusal(error)) throw error;
+    for (const move of batch) await enqueueAll(context, [move], signal);
+  }
 }
 
 /** Resolves to false if there is no such dead letter. */

@@ -249,6 +249,14 @@ it('restore keeps the order of the dead letters of a key', async () => {
   expect(await drain(queue)).toEqual(numbered(40));
 });
 
+it('restore keeps that order if the dead letters do not fit into one request', async () => {
+  const queue = queueOf(await open()).on('deadLetter', () => {});
+  for (const i of numbered(20)) await run(queue.put(i, { ...A, id: i.padEnd(40_000, 'x') }));
+  for (let i = 0; i < 20; i++) await run(queue.run((job) => job.setAside()));
+  expect(await run(queue.restore())).toBe(20);
+  expect(await drain(queue)).toEqual(numbered(20));
+});
+
 it('an element that only another version can decode holds its key back', async () => {
   const session = await open();
   await run(queueOf(session).putAll(['"new"', '1'], A));
