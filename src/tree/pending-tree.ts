@@ -57,7 +57,7 @@ export class PendingTree {
     return change.exists ? { acl: copyOfAcl(this.#out.acl(change)), stat: statIn(change) } : undefined;
   }
 
-  /** Names of the children: those in the tree, oldest first, and then the new ones. */
+  /** Names of the children: those in the tree, and then the new ones. */
   getChildren(path: string): string[] | undefined {
     const parent = inner(path);
     const change = this.#out.changeOf(parent);

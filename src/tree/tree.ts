@@ -26,7 +26,17 @@ import { CONFIG_PATH, inner, isBelowRoot, outer } from './paths.ts';
 import { isResponsePath } from './procedure-call.ts';
 import { Quotas } from './quota.ts';
 import { TreeSnapshot } from './snapshot-source.ts';
-import { AVERSION, childCreated, childDeleted, dataSet, isDisposable, ownerHigh, ownerLow } from './store/row.ts';
+import {
+  AVERSION,
+  CTIME,
+  childCreated,
+  childDeleted,
+  dataSet,
+  isDisposable,
+  numberAt,
+  ownerHigh,
+  ownerLow,
+} from './store/row.ts';
 import { ACL_KEY, CHILDREN, CRC, FIRST_CHILD, NEXT, ZnodeTable } from './store/znode-table.ts';
 import { TreeComparison } from './tree-comparison.ts';
 import type { ZnodeData } from './znode-data.ts';
@@ -237,7 +247,7 @@ export class ZnodeTree {
     return this.table.stat(slot);
   }
 
-  /** Names of the children, oldest first. */
+  /** Names of the children, in no particular order. */
   getChildren(path: string): string[] | undefined {
     const slot = this.table.find(inner(path));
     return slot === 0 ? undefined : this.table.childNames(slot);
@@ -303,8 +313,8 @@ export class ZnodeTree {
     }
   }
 
-  /** The children of a znode, newest first, each with its number of children. The tree can change between two steps. */
-  *eachChild(path: string): Generator<[name: string, children: number]> {
+  /** The children of a znode, in no particular order. The tree can change between two steps. */
+  *eachChild(path: string): Generator<[name: string, children: number, ctime: number]> {
     const { table } = this;
     const parent = table.find(inner(path));
     if (parent === 0) return;
@@ -314,7 +324,7 @@ export class ZnodeTree {
       for (table.step(walk); walk.slot !== 0;) {
         const child = walk.slot;
         walk.slot = table.get(child, NEXT);
-        yield [table.path(child).slice(skip), table.get(child, CHILDREN)];
+        yield [table.path(child).slice(skip), table.get(child, CHILDREN), numberAt(table.words(child), CTIME)];
       }
     } finally {
       table.close(walk);

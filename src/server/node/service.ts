@@ -43,8 +43,8 @@ export interface ServiceHost {
   isStopping(): boolean;
   /** Whether an application in another thread has been unresponsive for longer than `hangTimeout`. */
   isHung(): boolean;
-  /** The children of a znode, newest first, each with its number of children. The tree can change between two steps. */
-  eachChild(path: string): Iterable<readonly [name: string, children: number]>;
+  /** The children of a znode, in no particular order. The tree can change between two steps. */
+  eachChild(path: string): Iterable<readonly [name: string, children: number, ctime: number]>;
   /** Whether the application that embeds this server holds the session, also in another thread. */
   isInProcess(sessionId: Long): boolean;
   /** The watches of that application. They are null if its thread does not answer in time. */

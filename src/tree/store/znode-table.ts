@@ -25,7 +25,7 @@ import { ZnodeTexts } from './znode-texts.ts';
 
 /*
  * The words of a znode after its stat words. A slot is a znode's number, and 0 means none. A znode's children form a
- * doubly linked list, newest first, so a walk never meets a child that is newer than the walk, and always terminates.
+ * doubly linked list that grows at its front, so a walk never meets a child that is newer than the walk, and terminates.
  */
 export { CHILDREN, FIRST_CHILD };
 export const ACL_KEY = STAT_WORDS + 2;
@@ -404,7 +404,7 @@ export class ZnodeTable {
     if (slot === this.#parent) this.#parent = 0;
   }
 
-  /** Names of the children, oldest first. */
+  /** Names of the children, in the order in which they were added. A snapshot does not keep that order. */
   childNames(slot: number): string[] {
     if (this.get(slot, CHILDREN) < MANY_CHILDREN) return this.#walkNames(slot);
     let listed = this.#listed?.deref();

@@ -6,6 +6,7 @@ import { isLease } from '../../../recipes/locks/lease-pool.ts';
 import { signerOf } from '../../../recipes/locks/signature.ts';
 import { childPath } from '../../../recipes/runtime/znodes/own-znode.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
+import { byAge, dated } from './ages.ts';
 import type { Reader } from './reader.ts';
 import type { ContenderView, LockView, Some } from './views.ts';
 
@@ -44,10 +45,10 @@ async function leasesAt(parent: string, count: number, reader: Reader): Promise<
   const { total, items } = await reader.least(
     parent,
     count,
-    (name) => (isLease(name) ? name : undefined),
-    () => 0,
+    (name, ctime) => (isLease(name) ? dated(name, ctime) : undefined),
+    byAge,
   );
-  const views = await reader.each(items.toReversed(), (name) => {
+  const views = await reader.each(items, ({ name }) => {
     const znode = reader.data(childPath(parent, name));
     return znode === undefined ? [] : viewOf(parent, name, znode, true);
   });

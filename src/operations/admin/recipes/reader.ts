@@ -49,12 +49,12 @@ export class Reader {
     return this.stat(parent)?.numChildren ?? 0;
   }
 
-  /** Visits the children of a znode, newest first, until `visit` returns false. */
-  async children(parent: string, visit: (name: string, children: number) => unknown): Promise<void> {
+  /** Visits the children of a znode until `visit` returns false. Their order differs between replicas. */
+  async children(parent: string, visit: (name: string, children: number, ctime: number) => unknown): Promise<void> {
     if (!this.#mayRead(parent)) return;
     let steps = 0;
-    for (const [name, children] of this.#host.eachChild(parent)) {
-      if (visit(name, children) === false) return;
+    for (const [name, children, ctime] of this.#host.eachChild(parent)) {
+      if (visit(name, children, ctime) === false) return;
       if (++steps % 64 === 0 && this.#slice.isDue) await this.#slice.take();
     }
   }
@@ -63,12 +63,12 @@ export class Reader {
   async least<Item>(
     parent: string,
     count: number,
-    itemOf: (name: string) => Item | undefined,
+    itemOf: (name: string, ctime: number) => Item | undefined,
     compare: (a: Item, b: Item) => number,
   ): Promise<Some<Item>> {
     const least = new Least(count, compare);
-    await this.children(parent, (name) => {
-      const item = itemOf(name);
+    await this.children(parent, (name, _, ctime) => {
+      const item = itemOf(name, ctime);
       if (item !== undefined) least.add(item);
     });
     return { total: least.total, items: least.sorted() };
