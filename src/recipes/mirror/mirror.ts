@@ -13,9 +13,9 @@ import { NodeMirror } from './node-mirror.ts';
 export interface MirrorOptions {
   /**
    * How long changes can be held back while the mirror waits for a consistent snapshot, in ms. After that it exposes
-   * each znode as last read. With `Infinity` it exposes only states that the whole subtree actually had.
+   * each znode as last read, which can be part of a transaction.
    *
-   * @default 1000
+   * @default Infinity
    */
   readonly maxDelay?: number | undefined;
   /** @default the session's clock */
@@ -32,7 +32,7 @@ export function mirrorTree(
   path: string,
   options: MirrorOptions = {},
 ): TreeMirror {
-  const { maxDelay = 1000, clock = clockOf(source) } = options;
+  const { maxDelay = Number.POSITIVE_INFINITY, clock = clockOf(source) } = options;
   checkOptions({ call: 'mirrorTree', takes: ['maxDelay', 'clock'] }, options, path);
   if (typeof source?.on !== 'function') {
     throw refusal('BAD_ARGUMENTS', 'the first argument must be a node or a session');

@@ -202,7 +202,26 @@ it('ends with a plain session, and so do its waits', async () => {
   expect([mirror.isCurrent, mirror.getChildren('/kept')]).toEqual([false, ['new']]);
 });
 
-it('shows each znode as it was last read when the subtree never stops changing', async () => {
+it('shows only whole transactions, and keeps advancing, when the subtree never stops changing', async () => {
+  const paths = ['/pairs/a', '/pairs/b'];
+  for (const path of paths) await session.createPath(path, '0');
+  const distant = sim.client('distant');
+  const mirror = mirrorTree(await distant.connect(), '/pairs', options);
+  await sim.run(mirror.ready());
+  const before = mirror.lastZxid;
+  const shown = () => paths.map((path) => Number(mirror.getData(path)?.text()));
+  const states: number[][] = [];
+  mirror.on('change', () => void states.push(shown()));
+  for (const id of sim.servers) sim.network.slow(id, distant.id, { latency: { min: 20, max: 20 } });
+  for (let i = 1, end = sim.now + 2500; sim.now < end; i++)
+    await session.multi(paths.map((path) => ({ type: 'setData', path, data: `${i}` })));
+  expect(states.filter(([a, b]) => a !== b)).toEqual([]);
+  expect(states.length).toBeGreaterThan(10);
+  expect(mirror.lastZxid.greaterThan(before)).toBe(true);
+  await sim.run(mirror.close());
+});
+
+it('with maxDelay, shows each znode as it was last read when the subtree never stops changing', async () => {
   await session.createPath('/busy/a', '0');
   const far = sim.client('far');
   const mirror = mirrorTree(await far.connect(), '/busy', { ...options, maxDelay: 50 });
