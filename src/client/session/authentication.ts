@@ -6,7 +6,7 @@ import { CLIENT_SERVICE } from '../../io/auth/digest-md5.ts';
 import { SaslServer, type SaslUsers } from '../../io/auth/sasl-server.ts';
 import { subjectOf } from '../../io/auth/x509-subject.ts';
 import type { Random } from '../../seams/random.ts';
-import { digestIdBy, type Hash } from '../../tree/digest-id.ts';
+import { digestIdBy, type Hash, hashLengthOf } from '../../tree/digest-id.ts';
 import type { CustomScheme } from './custom-scheme.ts';
 
 /** Limits on the identities of one client: their number and their total length. */
@@ -60,6 +60,11 @@ export class Authentication {
     const given = octetsToText(credential).trim();
     const index = this.#options.clientSecrets.map((secret) => isSameSecret(given, secret.trim())).indexOf(true);
     return index < 0 ? undefined : index;
+  }
+
+  /** Whether a digest id has a hash of the kind that this server computes. No password matches any other. */
+  isHashed(id: string): boolean {
+    return hashLengthOf(id) === hashLengthOf(digestIdBy(this.#options.digestHash, 'user:'));
   }
 
   /** The identities that a client has implicitly: its IP address and the subject of its certificate. */

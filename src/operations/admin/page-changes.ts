@@ -1,15 +1,22 @@
+import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { Perms } from '../../base/model/codes.ts';
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
+import { deadlineIn } from '../../base/model/recipe-names.ts';
 import type { Id } from '../../base/model/records.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
+import { isSame } from '../../recipes/map/contents.ts';
+import { MapLayout } from '../../recipes/map/layout.ts';
+import { refund } from '../../recipes/queues/attempt-count.ts';
 import { discardDeadLetter, retryDeadLetter } from '../../recipes/queues/dead-letters.ts';
-import { parentsOf } from '../../recipes/queues/layout.ts';
+import { entryOf, parentsOf } from '../../recipes/queues/layout.ts';
+import { split } from '../../recipes/runtime/znodes/own-znode.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import { PageError } from './page-error.ts';
 import type { DeadLetterChange, PageChange } from './page-views.ts';
+import { Reader } from './recipes/reader.ts';
 
 type Change = PageChange | DeadLetterChange;
 
@@ -35,6 +42,9 @@ const TEXT: Partial<Record<ErrorCode, string>> = {
   BAD_VERSION: 'Another client has changed the znode.',
 };
 
+const UNHASHED =
+  "Nothing was changed: a digest id needs the hash of the password. Enter the result of digestId('user:password'), or log in as that user and choose the scheme auth.";
+
 /**
  * Applies a change with the rights of `ids`, in a temporary session, and returns the path. The leader checks ACLs,
  * quotas and versions as for any client. Throws a {@link PageError}.
@@ -52,7 +62,8 @@ export async function submitChange(
   try {
     session = await host.openSession(ids, { signal });
     await checkIdentity(requested.path, (change as Fields).czxid, session, signal);
-    return await applyChange(requested, session, signal);
+    await checkDigests(requested, session, host, signal);
+    return await applyChange(requested, session, host, signal);
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
     const { code, outcome, message } = error;
@@ -71,16 +82,48 @@ async function checkIdentity(path: string, czxid: unknown, session: Session, sig
   if (stat !== null && formatZxid(stat.czxid) !== czxid) throw new ZabError('BAD_VERSION', `${path} was replaced`);
 }
 
-async function applyChange(change: Change, session: Session, signal: AbortSignal): Promise<string> {
+/** An ACL with a password in place of its hash is valid, but admits nobody. An id that the znode already has can stay. */
+async function checkDigests(change: Change, session: Session, host: ServiceHost, signal: AbortSignal): Promise<void> {
+  if (change.kind !== 'create' && change.kind !== 'setAcl') return;
+  const unhashed = change.acl.filter(({ scheme, id }) => scheme === 'digest' && !host.authentication.isHashed(id));
+  if (unhashed.length === 0) return;
+  const known = change.kind === 'create' ? [] : (await session.getAcl(change.path, { signal })).acl;
+  if (!unhashed.every((entry) => known.some(({ scheme, id }) => scheme === entry.scheme && id === entry.id)))
+    throw new PageError(400, UNHASHED);
+}
+
+/** The operations that must accompany a write of a znode's data, because a recipe gives a meaning to its Stat. */
+function bookkeepingOf(path: string, reader: Reader): MultiOperation[] {
+  const stat = reader.stat(path);
+  if (stat === undefined) return [];
+  const [parent, name] = split(path);
+  const map = new MapLayout(parent);
+  const key = map.entryAt(path);
+  const expiry = key === undefined ? undefined : reader.data(map.expiryOf(key));
+  // A deadline applies only if it was written together with the value.
+  if (expiry !== undefined && isSame(expiry.stat, stat)) {
+    const data = String(deadlineIn(expiry.octets, stat.mtime));
+    return [{ type: 'setData', path: map.expiryOf(key!), data, version: expiry.stat.version }];
+  }
+  // The version of a queue's element counts its attempts.
+  const { entries, delayed } = parentsOf(split(parent)[0]);
+  return entryOf(name) !== undefined && [entries, delayed].includes(parent) ? refund(path) : [];
+}
+
+async function applyChange(change: Change, session: Session, host: ServiceHost, signal: AbortSignal): Promise<string> {
   const { path } = change;
   switch (change.kind) {
     case 'create': {
       const mode = change.isSequential ? 'persistentSequential' : 'persistent';
       return (await session.create(path, bytesOf(change.data), { acl: change.acl, mode, signal })).path;
     }
-    case 'setData':
-      await session.setData(path, bytesOf(change.data), { version: change.version, signal });
+    case 'setData': {
+      const [data, { version }] = [bytesOf(change.data), change];
+      const others = bookkeepingOf(path, new Reader(host));
+      if (others.length === 0) await session.setData(path, data, { version, signal });
+      else await session.multi([{ type: 'setData', path, data, version }, ...others], { signal });
       return path;
+    }
     case 'delete':
       await session.delete(path, { version: change.version, signal });
       return path;
