@@ -1,5 +1,5 @@
 import { button, fill, h } from './dom.ts';
-import { bestFormat, type DataFormat, isText } from './format.ts';
+import { bestFormat, type DataFormat, textOf } from './format.ts';
 import { compactJson, indentedJson, isJson } from './json-text.ts';
 
 /** An editor for data as text, JSON or hexadecimal bytes. */
@@ -11,6 +11,8 @@ export class DataField {
   #form: DataFormat = 'text';
   /** The JSON is stored without whitespace, and is indented only for editing. */
   #isCompact = false;
+  /** The line ending of the data. A textarea turns every one into a line feed. */
+  #newline = '\n';
 
   constructor(data: Uint8Array) {
     const forms = ['text', 'json', 'hex'] as const;
@@ -21,31 +23,37 @@ export class DataField {
       this.#area,
       this.#problem,
     );
-    this.#show(data, isEditable(data) ? bestFormat(data) : 'hex');
+    this.#show(data, editableText(data) === undefined ? 'hex' : bestFormat(data));
   }
 
   /** The data to store. Throws if the content of the field is invalid. */
   data(): Uint8Array {
+    // A byte order mark can precede the JSON.
+    if (this.#form === 'json') JSON.parse(this.#area.value.replace(/^\ufeff/, ''));
+    return this.#bytes();
+  }
+
+  /** Accepts invalid JSON, so that the user can leave that form. */
+  #bytes(): Uint8Array {
     const { value } = this.#area;
     if (this.#form === 'hex') return bytesOfHex(value);
-    if (this.#form === 'json') JSON.parse(value);
-    return new TextEncoder().encode(this.#isCompact ? compactJson(value) : value);
+    const text = this.#isCompact && isJson(value) ? compactJson(value) : value;
+    return new TextEncoder().encode(text.replaceAll('\n', this.#newline));
   }
 
   #change(form: DataFormat): void {
     fill(this.#problem);
     try {
-      const data = this.data();
-      if (form !== 'hex' && !isEditable(data))
-        throw new Error('These bytes cannot be edited as text without changing them.');
-      this.#show(data, form);
+      this.#show(this.#bytes(), form);
     } catch (error) {
       fill(this.#problem, (error as Error).message);
     }
   }
 
   #show(data: Uint8Array, form: DataFormat): void {
-    const text = form === 'hex' ? hexOf(data) : decode(data);
+    const text = form === 'hex' ? hexOf(data) : editableText(data);
+    if (text === undefined) throw new Error('These bytes cannot be edited as text without changing them.');
+    this.#newline = text.includes('\r') ? '\r\n' : '\n';
     this.#isCompact = form === 'json' && isJson(text) && compactJson(text) === text;
     this.#area.value = this.#isCompact ? indentedJson(text) : text;
     this.#form = form;
@@ -53,10 +61,11 @@ export class DataField {
   }
 }
 
-const decode = (data: Uint8Array): string => new TextDecoder('utf-8', { ignoreBOM: true }).decode(data);
-
-/** A textarea normalises every line ending to a line feed. */
-const isEditable = (data: Uint8Array): boolean => isText(data) && !data.includes(0x0d);
+/** Undefined unless the data is UTF-8, and its line endings are either all LF or all CRLF. */
+function editableText(data: Uint8Array): string | undefined {
+  const text = textOf(data);
+  return text?.includes('\r') && /\r(?!\n)|(?<!\r)\n/.test(text) ? undefined : text;
+}
 
 const hexOf = (data: Uint8Array): string =>
   [...data].map((byte, i) => byte.toString(16).padStart(2, '0') + (i % 16 === 15 ? '\n' : ' ')).join('');

@@ -58,20 +58,19 @@ export type DataFormat = 'text' | 'json' | 'hex';
 
 /** Data in the form that suits it: JSON, text, or bytes. */
 export function bestFormat(data: Uint8Array): DataFormat {
-  try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(data);
-    if (/^\s*[[{]/.test(text) && isJson(text)) return 'json';
-    return isText(data) ? 'text' : 'hex';
-  } catch {
-    return 'hex';
-  }
+  const text = textOf(data);
+  if (text === undefined) return 'hex';
+  if (/^\s*[[{]/.test(text) && isJson(text.trimStart())) return 'json';
+  // Only control characters suggest bytes. Invisible ones, such as joiners, are part of ordinary text.
+  return /[^\P{Cc}\s]/u.test(text) ? 'hex' : 'text';
 }
 
-export function isText(data: Uint8Array): boolean {
+/** Keeps a byte order mark. Undefined if the data is not UTF-8. */
+export function textOf(data: Uint8Array): string | undefined {
   try {
-    return !/[^\P{C}\s]/u.test(new TextDecoder('utf-8', { fatal: true }).decode(data));
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(data);
   } catch {
-    return false;
+    return undefined;
   }
 }
 
