@@ -96,10 +96,10 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
   };
 }
 
-const jsonRefusal = ({ status, error }: HttpRejection): HttpResponse => ({
+const jsonRefusal = ({ status, error, scheme }: HttpRejection): HttpResponse => ({
   status,
   type: 'application/json',
-  body: JSON.stringify({ error }),
+  body: JSON.stringify({ error, scheme }),
 });
 
 const notAllowed = (methods: readonly string[]): HttpResponse => ({

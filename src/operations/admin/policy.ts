@@ -9,6 +9,8 @@ import type { Caller } from './caller.ts';
 export interface HttpRejection {
   readonly status: number;
   readonly error: string;
+  /** The scheme of the credential to ask the user for. */
+  readonly scheme?: 'secret' | undefined;
 }
 
 /** Returns why a caller cannot use a route, or undefined if it can. */
@@ -27,9 +29,9 @@ export const clients: Policy = (caller, { authentication }) => {
   if (caller.isRejected) return REJECTED;
   if (caller.lacksCertificate)
     return { status: 401, error: 'Not authenticated: this server requires a client certificate' };
-  return caller.isAdmitted
-    ? undefined
-    : { status: 401, error: `Not authenticated: this server requires authentication (${authentication.requiredBy})` };
+  if (caller.isAdmitted) return undefined;
+  const error = `Not authenticated: this server requires authentication (${authentication.requiredBy})`;
+  return { status: 401, error, scheme: authentication.hasSecrets ? 'secret' : undefined };
 };
 
 /**

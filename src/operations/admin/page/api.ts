@@ -24,7 +24,15 @@ const authHeaders = (): Record<string, string> => {
 };
 
 /** The server requires credentials, or different ones. */
-export class AccessDeniedError extends Error {}
+export class AccessDeniedError extends Error {
+  constructor(
+    message: string,
+    /** The scheme that the server asks for. */
+    readonly scheme?: string,
+  ) {
+    super(message);
+  }
+}
 
 /** No response came from the server itself. */
 export class UnreachableError extends Error {}
@@ -46,8 +54,8 @@ async function request<T>(url: string, init: RequestInit): Promise<T> {
   }
   const answer = JSON.parse(body);
   if (ok || answer.znode !== undefined) return answer;
-  const Failure = status === 401 || status === 403 ? AccessDeniedError : Error;
-  throw new Failure(answer.error ?? `status ${status}`);
+  const message = answer.error ?? `status ${status}`;
+  throw status === 401 || status === 403 ? new AccessDeniedError(message, answer.scheme) : new Error(message);
 }
 
 export function fetchApi<T>(

@@ -4,9 +4,11 @@ import { showApplication } from './application.ts';
 import { showSessions, showWatches } from './clients.ts';
 import { credentialsForm, logoutButton } from './credentials.ts';
 import { button, fill, h } from './dom.ts';
+import { ignoreRepeats } from './gestures.ts';
 import { momentIn } from './links.ts';
 import { showOverview } from './overview.ts';
 import { nextPoll } from './polling.ts';
+import { outcome } from './queue.ts';
 import { showTree } from './tree.ts';
 
 /* The admin page. The URL fragment selects the view. */
@@ -56,6 +58,7 @@ async function show(): Promise<void> {
     h('a', { href: `#/${name}`, 'aria-current': name === page && 'page' }, title),
   );
   fill(nav, ...links, logoutButton());
+  fill(outcome);
   document.title = `${PAGES.find(([name]) => name === page)?.[1] ?? 'zab-ensemble'} · zab-ensemble`;
   try {
     if (page === 'tree') await showTree(main, signal, `/${rest.map(decodeURIComponent).join('/')}`, momentIn(query));
@@ -74,7 +77,7 @@ async function show(): Promise<void> {
     fill(
       main,
       h('p', { class: 'error', role: 'alert' }, (error as Error).message),
-      error instanceof AccessDeniedError ? credentialsForm() : again,
+      error instanceof AccessDeniedError ? credentialsForm(error) : again,
     );
   }
 }
@@ -117,5 +120,7 @@ addEventListener('hashchange', () => {
   void show();
   void checkServer();
 });
+main.after(outcome);
+ignoreRepeats();
 void show();
 void watchServer();

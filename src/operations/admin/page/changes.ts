@@ -15,6 +15,8 @@ interface EditDialog {
   /** The change that the fields describe, conditional on this version. Throws if a field is invalid. */
   change(version: number): PageChange;
   readonly version?: number;
+  /** Whether the fields still have what the znode had, so that there is nothing to write. */
+  isUnedited?(): boolean;
   /** After a version conflict: a view of the current state, and its version. */
   conflict?(now: Znode): readonly [HTMLElement, version: number];
   /** The path to navigate to after the change. */
@@ -33,7 +35,7 @@ export function changeButtons(znode: Znode, signal: AbortSignal): HTMLElement[] 
     [may.delete, 'Delete', () => deleteDialog(znode)],
   ];
   return editings.flatMap(([isOffered, text, editing]) =>
-    isOffered ? [button(text, () => open(editing(), znode, signal))] : [],
+    isOffered ? [h('button', { class: 'changing', onclick: () => open(editing(), znode, signal) }, text)] : [],
   );
 }
 
@@ -80,6 +82,7 @@ function dataDialog(znode: Znode): EditDialog {
     fields: [field.element],
     version: Number(znode.stat?.version),
     change: (version) => ({ kind: 'setData', path, data: base64(field.data()), version }),
+    isUnedited: () => base64(field.data()) === (znode.data ?? ''),
     conflict: dataNow,
   };
 }
@@ -115,7 +118,7 @@ function open(
   { stat }: Znode,
   signal: AbortSignal,
 ): void {
-  let { version = 0 } = from;
+  let { version = 0, isUnedited } = from;
   let czxid = conflict && stat?.czxid;
   const message = h('div', { role: 'alert' });
   const confirm = h('button', { class: 'main' }, action);
@@ -124,6 +127,7 @@ function open(
     event.preventDefault();
     confirm.disabled = true;
     try {
+      if (isUnedited?.()) return dialog.close();
       const changed = await requestChange({ ...change(version), czxid }, leaving.signal);
       if (changed.znode === undefined) {
         dialog.close();
@@ -133,6 +137,7 @@ function open(
       if (!znode.exists || conflict === undefined) throw new Error('Another client has deleted the znode.');
       const [now, itsVersion] = conflict(znode);
       version = itsVersion;
+      isUnedited = undefined;
       czxid = znode.stat?.czxid;
       fill(message, h('p', { class: 'warn' }, `Another client has changed the znode. Version ${version} is:`), now);
       fill(confirm, `${action} anyway`);

@@ -1,38 +1,32 @@
-import { credentials } from './api.ts';
+import { type AccessDeniedError, credentials } from './api.ts';
 import { button, h } from './dom.ts';
 
 const reload = (): void => void dispatchEvent(new HashChangeEvent('hashchange'));
 
-const protectedOption = (value: string, label: string): HTMLElement =>
-  h('option', { value, disabled: !isSecureContext }, isSecureContext ? label : `${label} (needs HTTPS or localhost)`);
+const SCHEMES: Readonly<Record<string, string>> = { digest: 'digest', sasl: 'SASL', secret: 'client secret' };
 
-/**
- * The credentials form. The client port never transmits a SASL password or secret in clear text, so the page does not
- * either.
- */
-export function credentialsForm(): HTMLElement {
-  const scheme = h(
-    'select',
-    { 'aria-label': 'Scheme' },
-    h('option', { value: 'digest' }, 'digest'),
-    protectedOption('sasl', 'SASL'),
-    protectedOption('secret', 'client secret'),
-  );
-  const input = h('input', {
-    type: 'password',
-    name: 'proof',
-    'aria-label': 'user:password',
-    placeholder: 'user:password',
-    autocomplete: 'off',
-  });
-  scheme.addEventListener('change', () => {
+/** The client port never transmits a SASL password or secret in clear text, so the page does not either. */
+function schemeOption(value: string): HTMLElement {
+  const disabled = value !== 'digest' && !isSecureContext;
+  return h('option', { value, disabled }, SCHEMES[value], disabled && ' (needs HTTPS or localhost)');
+}
+
+/** The credentials form. After a refusal, it starts with the scheme that the server asks for or has just rejected. */
+export function credentialsForm(refusal?: AccessDeniedError): HTMLElement {
+  const [refused] = refusal === undefined ? [] : credentials.get().split(' ');
+  const first = refusal?.scheme ?? (refused || 'digest');
+  const options = Array.from(new Set([first, ...Object.keys(SCHEMES)]), schemeOption);
+  const scheme = h('select', { 'aria-label': 'Scheme', onchange: () => label() }, ...options);
+  const input = h('input', { type: 'password', name: 'proof', autocomplete: 'off' });
+  const label = (): void => {
     input.placeholder = scheme.value === 'secret' ? 'secret' : 'user:password';
     input.setAttribute('aria-label', input.placeholder);
-  });
+  };
+  label();
   const submit = (event: Event): void => {
     event.preventDefault();
-    // The other schemes need a user name.
-    if (isSecureContext && !input.value.includes(':')) scheme.value = 'secret';
+    // A wrong secret would be sent along with the next credentials, and have them rejected too.
+    if (refused === 'secret') credentials.set('');
     credentials.set(input.value === '' ? '' : `${scheme.value} ${input.value}`);
     reload();
   };

@@ -1,8 +1,10 @@
 import type { DeadLetterChange } from '../page-views.ts';
 import type { ElementView, ListName, Match, QueueView } from '../recipes/views.ts';
+import { UnreachableError } from './api.ts';
 import { button, card, fill, h, soft } from './dom.ts';
 import { type Fact, factCard, factElement } from './facts.ts';
 import { count } from './format.ts';
+import { suspendBriefly } from './gestures.ts';
 import { linkTo, linkToRecipe } from './links.ts';
 import { withPager } from './pager.ts';
 import { excerpt, listCard, relative } from './recipe-parts.ts';
@@ -12,6 +14,12 @@ import { stackTrace } from './stack-trace.ts';
 
 /** The dead letters on one page. */
 const PAGE = 100;
+
+/** The length at which the queue and the server cut off an id, a consumer's name, an error or a stack. */
+const MAX_TEXT = 1000;
+
+/** Says what the last action did to which job. It is outside the view, so it stays when the lists are drawn again. */
+export const outcome: HTMLElement = h('div', { id: 'outcome', role: 'status' });
 
 interface QueuePage {
   readonly queue: QueueView;
@@ -34,7 +42,9 @@ export function queueCards(
     now,
     linkWith: (name, value) =>
       `${linkToRecipe('queue', path)}?${new URLSearchParams({ ...Object.fromEntries(query), [name]: `${value}` })}`,
-    buttonsOf: mayChange ? ({ id }) => letterButtons((kind) => change({ kind, path, id })) : undefined,
+    buttonsOf: mayChange
+      ? (letter) => letterButtons(letter, (kind) => change({ kind, path, id: letter.id }))
+      : undefined,
   };
   const lists = [
     runningCard(page),
@@ -47,18 +57,29 @@ export function queueCards(
   return [...(found === null ? [] : foundCards(found, page)), summaryCard(page), ...lists];
 }
 
-const elementLink = ({ path, id, callerId }: ElementView): HTMLElement =>
-  h('a', { href: linkTo(path) }, callerId ?? id);
+/** Marks a text that has reached the limit. */
+const cut = (text: string, limit: number = MAX_TEXT): string =>
+  text.length < limit ? text : `${text.slice(0, limit)} … (cut off)`;
+
+const titleOf = ({ id, callerId }: ElementView): string => cut(callerId ?? id);
+
+const elementLink = (element: ElementView): HTMLElement => h('a', { href: linkTo(element.path) }, titleOf(element));
+
+const idOf = ({ callerId }: ElementView): HTMLElement | string => (callerId === null ? soft('–') : cut(callerId));
+
+const consumerOf = ({ consumer }: ElementView): HTMLElement | string => (consumer ? cut(consumer) : soft('unnamed'));
 
 const nameLink = ({ path, id }: ElementView): HTMLElement => h('a', { href: linkTo(path) }, id);
 
 const valueCell = ({ data, orderingKey }: ElementView): HTMLElement =>
   orderingKey === null
     ? excerpt(data)
-    : h('div', {}, excerpt(data), h('div', {}, soft(`key ${orderingKey.slice(0, 100)}`)));
+    : h('div', {}, excerpt(data), h('div', {}, soft(`key ${cut(orderingKey, 100)}`)));
 
 const errorOf = ({ path, error, stack }: ElementView): HTMLElement =>
-  error === null ? soft('none recorded') : h('div', {}, h('span', { class: 'bad' }, error), stackTrace(path, stack));
+  error === null || error === undefined
+    ? soft('none recorded')
+    : h('div', {}, h('span', { class: 'bad' }, cut(error)), stackTrace(path, stack && cut(stack)));
 
 function summaryCard({ queue, now }: QueuePage): HTMLElement {
   const { oldestElement: oldest, lists } = queue;
@@ -92,12 +113,12 @@ function factsOf(match: Match, { now, buttonsOf }: QueuePage): Fact[] {
   const event = state === 'running' ? 'taken' : state === 'dead letter' ? 'failed' : 'due';
   const facts: (Fact | false)[] = [
     ['element', nameLink(element), true],
-    ['id', element.callerId ?? soft('–')],
+    ['id', idOf(element)],
     element.orderingKey !== null && ['ordering key', element.orderingKey, true],
     ['attempts', `${element.attempts ?? '–'}`],
     ['priority', `${element.priority}`],
     [event, relative(element.due ?? element.since, now)],
-    state === 'running' && ['consumer', element.consumer || soft('unnamed')],
+    state === 'running' && ['consumer', consumerOf(element)],
     ['value', excerpt(element.data), true],
     state === 'dead letter' && ['error', errorOf(element), true],
     state === 'dead letter' && buttonsOf !== undefined && ['action', buttonsOf(element), true],
@@ -109,7 +130,7 @@ const runningCard = ({ queue, now }: QueuePage): HTMLElement =>
   listCard('Running', queue.jobs, ['element', 'value', 'consumer', 'attempt', 'taken'], (job) => [
     elementLink(job),
     valueCell(job),
-    job.consumer || soft('unnamed'),
+    consumerOf(job),
     job.attempts || null,
     relative(job.since, now),
   ]);
@@ -118,7 +139,7 @@ function pendingCard(title: string, name: ListName, { queue, now, linkWith }: Qu
   const list = queue.lists[name];
   const rows = listCard(title, list, ['element', 'id', 'value', 'attempts', 'priority', 'due'], (element) => [
     nameLink(element),
-    element.callerId ?? soft('–'),
+    idOf(element),
     valueCell(element),
     element.attempts,
     element.priority,
@@ -154,27 +175,38 @@ function lettersCard({ queue: { letters }, now, linkWith, buttonsOf }: QueuePage
 }
 
 /** A discard loses the element, so it needs a second click. */
-function letterButtons(change: (kind: DeadLetterChange['kind']) => Promise<void>): HTMLElement {
-  const cell = h('div', { class: 'whole' });
-  const submit = (kind: DeadLetterChange['kind']): void => {
-    fill(cell, soft('…'));
-    change(kind).catch((error: Error) => offer(error.message));
+function letterButtons(letter: ElementView, change: (kind: DeadLetterChange['kind']) => Promise<void>): HTMLElement {
+  const cell = h('div', { class: 'whole changing' });
+  const submit = async (kind: DeadLetterChange['kind']): Promise<void> => {
+    cell.inert = true;
+    try {
+      await change(kind);
+      fill(outcome, h('p', {}, `${kind === 'retry' ? 'Retried' : 'Discarded'} ${titleOf(letter)}.`));
+    } catch (error) {
+      const result = error instanceof UnreachableError ? 'has an unknown outcome' : 'failed';
+      fill(
+        outcome,
+        h('p', { class: 'bad' }, `The ${kind} of ${titleOf(letter)} ${result}. ${(error as Error).message}`),
+      );
+      cell.inert = false;
+      offer();
+    }
   };
   const confirm = (): void =>
     fill(
       cell,
-      button('Discard for good', () => submit('discard')),
+      button('Discard for good', () => void submit('discard')),
       ' ',
-      button('Cancel', () => offer()),
+      button('Cancel', offer),
     );
-  const offer = (problem?: string): void =>
+  const offer = (): void =>
     fill(
       cell,
-      button('Retry', () => submit('retry')),
+      button('Retry', () => void submit('retry')),
       ' ',
       button('Discard', confirm),
-      problem && h('div', { class: 'bad', role: 'alert' }, problem),
     );
   offer();
+  suspendBriefly(cell);
   return cell;
 }

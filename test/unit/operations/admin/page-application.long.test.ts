@@ -79,7 +79,7 @@ describe.each(THREAD_FIRST)('thread: %s', (thread) => {
     await row(MARKUP);
     await open();
     await page.getByRole('button', { name: 'Discard' }).click();
-    await page.getByRole('button', { name: 'Cancel' }).click();
+    await page.getByRole('button', { name: 'Cancel' }).press('Enter');
     await page.getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Dead letters, newest first (0)').waitFor();
     await eventually(

@@ -3,9 +3,13 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode, digestId, type EnsembleNode, type Session } from '../../../../src/index.ts';
+import { Queue, SharedMap, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { Authority } from '../../io/tls/certificates.ts';
+import { doubleClick, holdEnter } from './gestures.ts';
+import { askJson, startServer, stopServers } from './http.ts';
 
 /* The page of the admin port where it may change something, in a real browser: `npm run build` makes it. */
 
@@ -19,6 +23,7 @@ let page: Page;
 let origin: string;
 const errors: string[] = [];
 const audited: string[] = [];
+let isRefusalExpected = false;
 
 beforeAll(async () => {
   folder = temporaryDirectory('changes');
@@ -45,13 +50,18 @@ beforeAll(async () => {
   // The browser itself reports each refusal.
   page.on(
     'console',
-    (message) => message.type() === 'error' && !message.text().includes('409') && errors.push(message.text()),
+    (message) =>
+      message.type() === 'error' &&
+      !/status of 409/.test(message.text()) &&
+      !isRefusalExpected &&
+      errors.push(message.text()),
   );
 });
 
 afterAll(async () => {
   await browser?.close();
   await node?.stop();
+  await stopServers();
 });
 
 const shows = (selector: string, text: string | RegExp) => page.locator(selector, { hasText: text }).first().waitFor();
@@ -60,6 +70,19 @@ const dialog = () => page.getByRole('dialog');
 const closed = () => dialog().waitFor({ state: 'detached' });
 /** Data as text, a letter for each byte. */
 const stored = async (path: string) => Buffer.from((await session.getData(path)).data ?? []).toString('latin1');
+
+const field = () => dialog().getByLabel('Data', { exact: true });
+
+async function edit(path: string, action = 'Edit data'): Promise<void> {
+  await page.goto(`${origin}#/tree${path}`);
+  await page.getByRole('heading', { name: decodeURIComponent(path.split('/').at(-1)!) }).waitFor();
+  await button(action).click();
+}
+
+async function save(): Promise<void> {
+  await button('Save').click();
+  await closed();
+}
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 const setApp = (version: number) => ({ kind: 'setData', path: '/app', data: btoa('new'), version });
@@ -152,12 +175,11 @@ test('preserves JSON formatting, and reports invalid JSON', async () => {
   await page.goto(`${origin}#/tree/app/made`);
   await shows('pre', '"a": [');
   await button('Edit data').click();
-  const field = dialog().getByLabel('Data');
-  const text = await field.inputValue();
-  await field.fill(text.replace('2', ''));
+  const json = await field().inputValue();
+  await field().fill(json.replace('2', ''));
   await dialog().getByRole('button', { name: 'Save' }).click();
   await shows('dialog .bad', /JSON/);
-  await field.fill(text.replace('2', '22345678901234567890'));
+  await field().fill(json.replace('2', '22345678901234567890'));
   await dialog().getByRole('button', { name: 'Save' }).click();
   await closed();
   expect(await stored('/app/made')).toBe('{"a":[1,22345678901234567890],"b":"x  y"}');
@@ -212,6 +234,111 @@ test('writes with the permissions of the given credentials', async () => {
   await closed();
 });
 
+test('keeps the deadline of a key', async () => {
+  await using map = await SharedMap.open(session, '/map', { codec: text });
+  await map.set('a/b', 'old', { ttl: 3_600_000 });
+  const { deadline } = (await (await fetch(`${origin}api/recipe?kind=map&path=/map`)).json()).entries.items[0];
+  for (const value of ['new', 'newer']) {
+    await edit('/map/a%252Fb');
+    await field().fill(value);
+    await save();
+    await shows('pre', value);
+  }
+  expect([map.get('a/b'), await stored('/map/.map/expires-a%2Fb')]).toEqual(['newer', `${deadline}`]);
+  expect(map.ttlOf('a/b')).toBeLessThanOrEqual(3_600_000);
+  // A conflict is still reported, and a deadline that no longer applies stays that way.
+  const write = { ...setApp(0), path: '/map/a%2Fb' };
+  expect(await post(write)).toMatchObject({ status: 409, answer: { znode: { data: btoa('newer') } } });
+  await session.setData(write.path, 'for ever');
+  expect(await post({ ...write, version: 3 })).toMatchObject({ status: 200 });
+  expect(map.ttlOf('a/b')).toBe(Number.POSITIVE_INFINITY);
+});
+
+it('does not count an edit as an attempt of a job', async () => {
+  const queue = new Queue(session, '/jobs', { codec: text });
+  await queue.put('now');
+  await queue.put('later', { delay: 3_600_000 });
+  const elements = async (): Promise<{ path: string }[]> => {
+    const { lists } = await askJson(node.ports.admin!, '/api/recipe?kind=queue&path=/jobs');
+    return [...lists.waiting.items, ...lists.delayed.items];
+  };
+  for (const { path } of await elements()) await post({ ...setApp(0), path });
+  expect(await elements()).toMatchObject(Array(2).fill({ attempts: 0, data: { text: 'new' } }));
+});
+
+test('refuses a password in place of its hash, and keeps the ids that an ACL has', async () => {
+  const acl = [
+    { perms: 31, scheme: 'world', id: 'anyone' },
+    { perms: 1, scheme: 'digest', id: 'old:unhashed' },
+  ];
+  await session.create('/shared', '', { acl });
+  await edit('/shared', 'Edit ACL');
+  await button('Add an entry').click();
+  await dialog().getByLabel('Scheme').last().selectOption('digest');
+  await dialog().getByLabel('Id').last().fill('alice:pw');
+  isRefusalExpected = true;
+  await button('Save').click();
+  await shows('dialog .bad', 'a digest id needs the hash of the password');
+  await dialog().getByLabel('Id').last().fill(digestId('alice:pw'));
+  await save();
+  isRefusalExpected = false;
+  expect((await session.getAcl('/shared')).acl).toEqual([
+    ...acl,
+    { perms: 31, scheme: 'digest', id: digestId('alice:pw') },
+  ]);
+  for (const id of ['alice:password', digestId('alice:pw', 'SHA-256')]) {
+    const create = { kind: 'create', path: '/shared/a', data: '', isSequential: false, acl: [{ ...acl[1], id }] };
+    expect(await post(create)).toMatchObject({ status: 400 });
+  }
+});
+
+test.each([
+  ['plain', 'hello 1\n'],
+  ['joiners', '👩\u200d💻 می\u200cخواهم 1'],
+  ['crlf', '\ufeff{\r\n"a": 1\r\n}\r\n'],
+])('changes only what was edited, in any form: %s', async (name, data) => {
+  await session.create(`/${name}`, data);
+  await edit(`/${name}`);
+  expect(await page.getByRole('button', { name: 'hex', pressed: true, includeHidden: true }).count()).toBe(0);
+  for (const form of ['json', 'hex', 'json', 'text']) await dialog().getByRole('button', { name: form }).press('Enter');
+  await dialog().getByRole('button', { name: 'text', pressed: true }).waitFor();
+  await field().fill((await field().inputValue()).replace('1', '2'));
+  await save();
+  expect((await session.getData(`/${name}`)).data).toEqual(Buffer.from(data.replace('1', '2')));
+});
+
+test.each([
+  ['null', null],
+  ['mixed', 'a\r\nb\nc\r'],
+])('writes nothing without an edit: %s', async (name, data) => {
+  await session.create(`/${name}`, data);
+  await edit(`/${name}`);
+  await dialog().getByRole('button', { name: 'text' }).click();
+  await save();
+  expect((await session.exists(`/${name}`))!.version).toBe(0);
+});
+
+test('a double click or a held Enter key does not answer the next question', async () => {
+  const acl = ['a:1', 'b:2'].map((user) => ({ perms: 1, scheme: 'digest', id: digestId(user) }));
+  await session.create('/once', '', { acl: [...acl, { perms: 31, scheme: 'world', id: 'anyone' }] });
+  await edit('/once', 'Edit ACL');
+  await doubleClick(button('Remove this entry').first());
+  expect(await button('Remove this entry').count()).toBe(2);
+  await page.keyboard.press('Escape');
+  const posts: string[] = [];
+  page.on('request', (request) => request.method() === 'POST' && posts.push(request.postDataJSON().kind));
+  await holdEnter(button('Delete'), () => dialog().waitFor());
+  await session.setData('/once', 'theirs');
+  await doubleClick(dialog().getByRole('button', { name: 'Delete' }), button('Delete anyway'));
+  await page.keyboard.press('Escape');
+  await button('Edit data').click();
+  await field().fill('mine');
+  await holdEnter(button('Save'), () => button('Save anyway').focus());
+  await doubleClick(button('Save anyway'));
+  await shows('pre', 'mine');
+  expect(posts).toEqual(['delete', 'setData', 'setData']);
+});
+
 test('deletes a znode after confirmation, on a phone too', async () => {
   await page.setViewportSize({ width: 360, height: 640 });
   await page.goto(`${origin}#/tree/app/made`);
@@ -232,25 +359,29 @@ test('deletes a znode after confirmation, on a phone too', async () => {
   expect(await session.exists('/app/made')).toBeNull();
 });
 
-test('shows a tree that is protected by clientSecret once it has the secret', async ({ onTestFinished }) => {
-  const clientSecret = '7c1f09be52a4d8e6613b';
+test('asks for the client secret first, and shows the tree to its holder', async ({ onTestFinished }) => {
+  const clientSecret = '7c1f09be52:a4d8e6613b';
   const [port] = await freePorts(1);
-  const guarded = await createEnsembleNode({ dataDir: join(folder, 'guarded'), clientSecret, admin: { port } });
+  const options = { dataDir: join(folder, 'guarded'), clientSecret, saslUsers: { bob: 'pass' }, admin: { port } };
+  const guarded = await createEnsembleNode(options);
   onTestFinished(() => guarded.stop());
   await guarded.session.create('/kept', 'for clients only');
   const visitor = await browser.newPage();
+  const logIn = async (label: string, proof: string): Promise<void> => {
+    await visitor.getByLabel(label, { exact: true }).fill(proof);
+    await visitor.getByRole('button', { name: 'Use these credentials' }).click();
+  };
   await visitor.goto(`http://127.0.0.1:${port}/#/tree/kept`);
-  await visitor.getByLabel('Scheme').selectOption('secret');
+  await logIn('secret', 'wrong');
+  await visitor.getByText('Not authenticated', { exact: true }).waitFor();
+  expect(await visitor.getByLabel('Scheme').inputValue()).toBe('secret');
   expect(await visitor.content()).not.toContain('for clients only');
-  await visitor.getByLabel('secret', { exact: true }).fill(clientSecret);
-  await visitor.getByRole('button', { name: 'Use these credentials' }).click();
+  await visitor.getByLabel('Scheme').selectOption('sasl');
+  await logIn('user:password', 'bob:pass');
   await visitor.locator('pre', { hasText: 'for clients only' }).waitFor();
-
-  const withoutScheme = await browser.newPage();
-  await withoutScheme.goto(visitor.url());
-  await withoutScheme.getByLabel('user:password').fill(clientSecret);
-  await withoutScheme.getByRole('button', { name: 'Use these credentials' }).click();
-  await withoutScheme.locator('pre', { hasText: 'for clients only' }).waitFor();
+  await visitor.getByRole('button', { name: 'Log out bob' }).click();
+  await logIn('secret', clientSecret);
+  await visitor.locator('pre', { hasText: 'for clients only' }).waitFor();
 
   const acl = [{ perms: 31, scheme: 'digest', id: digestId('ann:pass') }];
   await guarded.session.create('/own', 'for ann only', { acl });
@@ -259,6 +390,18 @@ test('shows a tree that is protected by clientSecret once it has the secret', as
   await visitor.getByLabel('user:password').first().fill('ann:pass');
   await visitor.getByRole('button', { name: 'Use these credentials' }).first().click();
   await visitor.locator('pre', { hasText: 'for ann only' }).waitFor();
+  await visitor.close();
+});
+
+test('edits a znode over HTTPS', async () => {
+  const server = await startServer({ admin: { tls: new Authority('servers').sign(), pageChanges: true } });
+  await using secure = await browser.newPage({ ignoreHTTPSErrors: true });
+  await server.node.session.create('/a', 'old');
+  await secure.goto(`https://127.0.0.1:${server.port}/#/tree/a`);
+  await secure.getByRole('button', { name: 'Edit data' }).click();
+  await secure.getByRole('dialog').getByLabel('Data').fill('over TLS');
+  await secure.getByRole('button', { name: 'Save' }).click();
+  await secure.locator('pre', { hasText: 'over TLS' }).waitFor();
 });
 
 test('has raised no browser error', () => {

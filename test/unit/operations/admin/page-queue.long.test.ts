@@ -1,20 +1,25 @@
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import type { Browser } from 'playwright-core';
+import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
 import { Queue, Schedule, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { doubleClick, holdEnter } from './gestures.ts';
 import { startServer, stopServers } from './http.ts';
 
 /* The jobs of an application in a browser. The page is the built one: `npm run build`. */
 
+let browser: Browser | undefined;
+
 afterEach(stopServers);
+afterAll(() => browser?.close());
 
 const ID = '<b>trial</b>/ada?a=1&b#c';
 
 async function start() {
   const { node, port } = await startServer({ admin: { pageChanges: true } });
-  const browser = await openBrowser();
-  onTestFinished(() => browser.close());
+  browser ??= await openBrowser();
   const page = await browser.newPage();
+  onTestFinished(() => page.close());
   return {
     node,
     page,
@@ -84,4 +89,52 @@ test.runIf(has('chromium'))('the stacks of dead letters and runs are collapsed, 
       await page.locator('summary').click();
     }
   }
+});
+
+test.runIf(has('chromium'))('one gesture concerns one job, and the page names it', async () => {
+  const { page, queue, open, card, refresh } = await start();
+  for (const id of ['a', 'b', 'c', ID]) {
+    await queue.put('value', { id });
+    await (await queue.take()).setAside();
+  }
+  const posts: string[] = [];
+  page.on('request', (request) => request.method() === 'POST' && posts.push(request.postDataJSON().kind));
+  const button = (title: string, name: string) => card(title).getByRole('button', { name, exact: true }).first();
+  const says = (words: string) => page.getByRole('status').getByText(words).waitFor();
+  await page.clock.install();
+  await open('queue/q?find=a');
+  await doubleClick(button('Found', 'Discard'), button('Found', 'Discard for good'));
+  await button('Found', 'Cancel').press('Enter');
+  await holdEnter(button('Found', 'Discard'), () => button('Found', 'Discard for good').focus());
+  expect(posts).toEqual([]);
+  await button('Found', 'Discard for good').press('Enter');
+  await says('Discarded a.');
+  await card('Not found').waitFor();
+
+  const retry = button('Dead letters', 'Retry');
+  await doubleClick(
+    retry,
+    page.locator('.recipes', { hasText: 'first (2)' }).getByText('Retry', { exact: true }).first(),
+  );
+  await says(`Retried ${ID}.`);
+
+  // A click right after the list was drawn was meant for another row. The clock stands still to keep that moment.
+  await page.clock.pauseAt(Date.now() + 3_600_000);
+  await refresh();
+  await retry.click({ force: true });
+  await page.clock.resume();
+  await queue.discard('c');
+  await button('Dead letters', 'Discard').click();
+  await button('Dead letters', 'Discard for good').press('Enter');
+  await says('The discard of c failed. The dead letter no longer exists.');
+  expect(posts).toEqual(['discard', 'retry', 'discard']);
+});
+
+test.runIf(has('chromium'))('a text that is cut off says so', async () => {
+  const { page, queue, open } = await start();
+  await queue.put('value', { id: 'i'.repeat(1001), orderingKey: 'k'.repeat(101) });
+  await (await queue.take()).setAside('e'.repeat(1001));
+  await open('queue/q');
+  for (const start of ['i'.repeat(1000), `key ${'k'.repeat(100)}`, 'e'.repeat(1000)])
+    await page.getByText(`${start} … (cut off)`, { exact: true }).waitFor();
 });
