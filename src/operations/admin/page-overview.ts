@@ -10,7 +10,7 @@ import { fleetOverview } from './fleet-overview.ts';
 import type { PageArchive } from './page-archive.ts';
 import { hasTree } from './page-error.ts';
 import type { FleetView, MemberView } from './page-views.ts';
-import { operators } from './policy.ts';
+import { operatorsOrInsiders } from './policy.ts';
 
 /* The page's API for the state of the ensemble. Whatever this server does not know is null. */
 
@@ -32,8 +32,8 @@ export function status(host: ServiceHost): Readonly<Record<string, unknown>> {
 }
 
 /**
- * A caller that cannot use the command `monitor` gets no metrics, and nothing that only the leader knows. With
- * `isBrief`, a fleet does not query the client ports of its members.
+ * A caller that has no client secret and cannot use the command `monitor` gets no metrics, and nothing that only the
+ * leader knows. With `isBrief`, a fleet does not query the client ports of its members.
  */
 export async function overview(
   host: ServiceHost,
@@ -43,7 +43,7 @@ export async function overview(
   isBrief = false,
 ): Promise<unknown> {
   const { node, report } = host;
-  const canMonitor = operators('mntr')(caller, host) === undefined;
+  const canMonitor = operatorsOrInsiders('mntr')(caller, host) === undefined;
   const fleet = fleetOf(host);
   const [isRepairing, queried, view, watches] = await Promise.all([
     node.serving ? false : (archive?.isRepairing().catch(() => null) ?? null),

@@ -6,7 +6,7 @@ import { time } from './format.ts';
 const OBSTACLES: Readonly<Record<Exclude<FleetView['state'], 'current'>, string>> = {
   'no quorum': 'Health is unknown, because this instance has no quorum. These are the members that it last knew.',
   'no answer': 'Health is unknown, because the leader did not answer this instance in time.',
-  'not permitted': 'Only super users can see the health of the fleet.',
+  'not permitted': 'Only super users and holders of the client secret can see the health of the fleet.',
 };
 
 /** The problems that a deployment causes, and that pass by themselves. */

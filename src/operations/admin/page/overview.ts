@@ -50,7 +50,8 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
     else fill(members, memberTable(now));
     fill(health, !isFleet && factElement(['failures tolerated', toleranceOf(now)]), ...dataFacts(now).map(factElement));
     fill(facts, ...serverFacts(now).map(factElement));
-    if (metrics === null) charts.element.replaceWith(note('Only super users can see the metrics of this server.'));
+    if (metrics === null)
+      charts.element.replaceWith(note('Only super users and holders of the client secret can see the metrics.'));
     else charts.add({ id, time, metrics });
     await nextPoll();
   }

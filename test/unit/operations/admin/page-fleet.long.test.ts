@@ -18,7 +18,7 @@ import { has } from '../../../support/prerequisites.ts';
 import { printedLines } from '../../../support/printed.ts';
 import { some, THREAD_FIRST } from '../../../support/thorough.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
-import { ask, askJson } from './http.ts';
+import { as, ask, askJson } from './http.ts';
 
 /* The HTTP ports of a real fleet. The page is the built one: `npm run build`. */
 
@@ -72,6 +72,22 @@ test('the overview has the zxids of the other members unless it is brief', async
     WAIT,
   );
   expect(await known('/api/overview?brief')).toHaveLength(1);
+});
+
+test.runIf(has('chromium'))('the client secret shows the health of the fleet, and opens nothing else', async () => {
+  const [node] = await startFleet(1, { voters: 1, clientSecret, saslUsers: { bob: 'pass' } });
+  const port = node.ports.admin!;
+  await using browser = await openBrowser();
+  const page = await browser.newPage();
+  await page.goto(`http://127.0.0.1:${port}/`);
+  await page.getByLabel('secret', { exact: true }).fill(clientSecret);
+  await page.keyboard.press('Enter');
+  await shows(page, 'main', /voter, leader healthy .* all sessions \d/);
+  expect(await ask(port, '/commands/monitor', as(`secret ${clientSecret}`))).toMatchObject({ status: 403 });
+  expect(await askJson(port, '/api/overview', as('sasl bob:pass'))).toMatchObject({
+    fleet: { state: 'not permitted', decisions: null },
+    metrics: null,
+  });
 });
 
 test.runIf(has('chromium')).each(THREAD_FIRST)(
@@ -158,7 +174,7 @@ describe.each(some([false], [true]))('thread: %s', (thread) => {
     const { fleet } = await askJson(node.ports.admin!, '/api/overview', {
       headers: { authorization: `secret ${clientSecret}` },
     });
-    expect(fleet).toMatchObject({ state: 'not permitted', decisions: null });
+    expect(fleet).toMatchObject({ state: 'current', decisions: expect.any(Array) });
 
     const endJob = await new Promise<() => void>((running) => {
       new Lock(node.session, '/job').run(() => new Promise<void>(running)).catch(() => {});

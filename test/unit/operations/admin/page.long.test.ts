@@ -274,7 +274,7 @@ describe.runIf(has('chromium'))('with credentials', () => {
     await logIn(tab, 'zoë:pass €');
     await tab.locator('pre', { hasText: 'for zoë' }).waitFor();
     await tab.getByRole('link', { name: 'Ensemble', exact: true }).click();
-    await tab.getByText('Only super users can see the metrics of this server').waitFor();
+    await tab.getByText('Only super users and holders of the client secret can see the metrics').waitFor();
     await tab.getByRole('button', { name: 'Log out zoë' }).click();
     await tab.getByText('this server requires authentication').waitFor();
     await tab.close();
@@ -308,6 +308,7 @@ describe.runIf(has('chromium'))('with credentials', () => {
     await shows('.error', 'add it to admin.allowedHosts', tab);
     await tab.goto(`${site}/zookeeper/#/tree/private`);
     await tab.getByRole('button', { name: 'Edit data' }).click();
+    await tab.getByRole('dialog').getByLabel('Data').fill('too late');
     await node.stop();
     await tab.getByRole('button', { name: 'Save' }).click();
     await shows('dialog .bad', 'in place of the server, with status 502. The outcome is unknown', tab);
