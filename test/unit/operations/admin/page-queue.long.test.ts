@@ -118,6 +118,14 @@ test.runIf(has('chromium'))('one gesture concerns one job, and the page names it
   );
   await says(`Retried ${ID}.`);
 
+  // The list is drawn again while the mouse button is down.
+  await retry.hover();
+  await page.mouse.down();
+  const old = await retry.elementHandle();
+  await page.getByRole('button', { name: 'Refresh' }).dispatchEvent('click');
+  await old!.waitForElementState('hidden');
+  await page.mouse.up();
+
   // A click right after the list was drawn was meant for another row. The clock stands still to keep that moment.
   await page.clock.pauseAt(Date.now() + 3_600_000);
   await refresh();
