@@ -12,9 +12,12 @@ import { type PageArchive, PastTrees } from './page-archive.ts';
 import { submitChange } from './page-changes.ts';
 import { checkHasTree, PageError } from './page-error.ts';
 import { visibleHistory } from './page-history.ts';
+import type { SearchView } from './page-views.ts';
 import { operators } from './policy.ts';
 import { currentRights, pastRights, type ReadRights, type Tree } from './read-rights.ts';
+import { Least } from './recipes/least.ts';
 import { sortedSlice } from './sorted-slice.ts';
+import { byRank, TextSearch } from './text-search.ts';
 
 /** The limits for one response. */
 const LIMITS = { children: 1000, found: 200, bytes: 1 << 20 } as const;
@@ -62,19 +65,24 @@ export class PageTree {
   }
 
   /** Finds the paths that contain the text, yielding to the replica between slices. */
-  async search(request: PageRequest): Promise<unknown> {
-    const wanted = (request.url.searchParams.get('text') ?? '').toLowerCase();
+  async search(request: PageRequest): Promise<SearchView> {
+    const text = request.url.searchParams.get('text') ?? '';
     const view = await this.#viewOf(request, '/');
-    const found: string[] = [];
-    if (wanted === '') return { found, isAll: true };
+    if (text === '') return { found: [], total: 0 };
+    const [search, hits] = [new TextSearch(text), new Least(LIMITS.found, byRank)];
     const pause = new TimeSlice(request.host.clock);
+    // Siblings mostly follow each other, and share the check of their ancestors.
+    let checked = { parent: '', isListable: false };
     for (const [path] of view.tree.walk('/')) {
-      if (path.toLowerCase().includes(wanted) && (await isListed(path, view))) found.push(path);
-      if (found.length === LIMITS.found) return { found, isAll: false };
+      if (search.matches(path)) {
+        const parent = outer(parentOf(path));
+        if (parent !== checked.parent) checked = { parent, isListable: await isListable(parent, view) };
+        if (checked.isListable) hits.add(search.hit(path));
+      }
       if (pause.isDue) await pause.take();
-      if (request.signal.aborted) return { found, isAll: false };
+      if (request.signal.aborted) break;
     }
-    return { found, isAll: true };
+    return { found: hits.sorted().map(({ name }) => name), total: hits.total };
   }
 
   /** The last changes of a znode, the newest first. */
@@ -192,15 +200,13 @@ const currentView = ({ host, caller }: PageRequest): ReadableTree => ({
   rights: currentRights(caller),
 });
 
-/** Whether getChildren leads the caller from the root to this znode. */
-async function isListed(path: string, { tree, rights }: ReadableTree): Promise<boolean> {
-  let ancestor = path;
-  do {
-    ancestor = outer(parentOf(ancestor));
+/** Whether getChildren leads the caller from the root to the children of this znode. */
+async function isListable(path: string, { tree, rights }: ReadableTree): Promise<boolean> {
+  for (let ancestor = path; ; ancestor = outer(parentOf(ancestor))) {
     const znode = tree.getAcl(ancestor);
     if (znode === undefined || ((await rights(ancestor, znode)) & Perms.READ) === 0) return false;
-  } while (ancestor !== '/');
-  return true;
+    if (ancestor === '/') return true;
+  }
 }
 
 /** The changes that the page offers. The leader makes the actual permission check. */

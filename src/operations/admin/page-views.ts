@@ -103,6 +103,12 @@ export interface Znode {
   readonly may?: Readonly<Record<PageChange['kind'], boolean>>;
 }
 
+/** The first of `total` paths that match a search. */
+export interface SearchView {
+  readonly found: readonly string[];
+  readonly total: number;
+}
+
 /** The request body of api/change. `data` is in base64, and `version` is the one that the page displays. */
 export type PageChange =
   | {

@@ -1,11 +1,12 @@
 import type { DeadLetterChange } from '../page-views.ts';
 import type { LockView, RecipeList } from '../recipes/views.ts';
 import { fetchApi, requestChange } from './api.ts';
-import { button, fill, h, soft } from './dom.ts';
+import { fill, h, soft } from './dom.ts';
 import { clock, count } from './format.ts';
 import { linkToRecipe } from './links.ts';
 import { recipeCards } from './recipe.ts';
 import { listCard, nextOf, relative, statusOf, timesOf, who } from './recipe-parts.ts';
+import { refresher } from './refresh.ts';
 
 /* The application's queues, schedules, locks and maps. */
 
@@ -29,37 +30,32 @@ export async function showApplication(
   const [kind = '', ...names] = address.map(decodeURIComponent);
   const path = `/${names.join('/')}`;
   const placeholder = PLACEHOLDERS.get(kind);
-  const filter = h('input', { type: 'search', placeholder, 'aria-label': placeholder, value: query.get('find') ?? '' });
-  const [cards, state] = [h('div', { class: 'stack' }), h('span', { class: 'soft', role: 'status' })];
-  let latest = new AbortController();
-  const load = async (): Promise<void> => {
-    // Typing must not leave a line of scans at the server.
-    latest.abort();
-    latest = new AbortController();
-    const [loading, text] = [AbortSignal.any([signal, latest.signal]), filter.value];
+  const parameter = kind === 'queue' ? 'find' : 'text';
+  const filter = h('input', {
+    type: 'search',
+    placeholder,
+    'aria-label': placeholder,
+    value: query.get(parameter) ?? '',
+  });
+  const cards = h('div', { class: 'stack' });
+  const { load, reload, controls } = refresher(signal, async (loading) => {
     const content =
       kind === ''
-        ? listCards(await fetchApi<RecipeList>('recipes', { text }, loading))
-        : await recipeCards({ kind, path, text: kind === 'map' ? text : '' }, query, loading, change);
-    if (loading.aborted) return;
+        ? listCards(await fetchApi<RecipeList>('recipes', { text: filter.value }, loading))
+        : await recipeCards({ kind, path }, query, loading, change);
+    loading.throwIfAborted();
     refill(cards, content);
-    fill(state, `as of ${clock(Date.now())}`);
-  };
-  const reload = (): void => {
-    const loaded = load();
-    const own = latest;
-    loaded.catch((error: Error) => own === latest && fill(state, h('span', { class: 'bad' }, error.message)));
-  };
+  });
   const change = (request: DeadLetterChange): Promise<void> => requestChange(request, signal).then(reload);
   await load();
   let timer = 0;
   filter.addEventListener('input', () => {
-    if (kind === 'queue') keepSearch(path, query, filter.value);
+    keepSearch(query, parameter, filter.value);
     clearTimeout(timer);
     timer = setTimeout(reload, TYPING);
   });
   const title = kind === '' ? h('h1', {}, 'Application') : h('h1', {}, soft(`${kind} `), path);
-  const tools = h('div', { class: 'row tools' }, placeholder !== undefined && filter, button('Refresh', reload), state);
+  const tools = h('div', { class: 'row tools' }, placeholder !== undefined && filter, ...controls);
   fill(main, title, tools, cards);
 }
 
@@ -73,10 +69,12 @@ function refill(cards: HTMLElement, content: readonly HTMLElement[]): void {
 }
 
 /** In the URL, a search survives paging and reloads, and can be shared. */
-function keepSearch(path: string, query: URLSearchParams, text: string): void {
-  if (text === '') query.delete('find');
-  else query.set('find', text);
-  history.replaceState(null, '', `${linkToRecipe('queue', path)}?${query}`);
+function keepSearch(query: URLSearchParams, parameter: string, text: string): void {
+  if (text === '') query.delete(parameter);
+  else query.set(parameter, text);
+  // Another search of a map starts at its first page.
+  query.delete('entries');
+  history.replaceState(null, '', `${location.hash.split('?')[0]}?${query}`);
 }
 
 const link = ({ kind, path }: { readonly kind: string; readonly path: string }): HTMLElement =>
@@ -134,15 +132,12 @@ function lockCells(lock: LockView, now: number): (HTMLElement | string)[] {
   const { total, items } = lock.contenders;
   const holders = items.filter(({ holds }) => holds);
   // All that are shown hold it, so others might too.
-  const waiting =
-    holders.length === items.length && total > items.length
-      ? `up to ${count(total - holders.length)}`
-      : count(total - holders.length);
+  const isCut = holders.length === items.length && total > items.length;
   return [
     link(lock),
     lock.kind,
-    h('div', {}, ...holders.map((holder) => h('div', {}, who(holder)))),
+    h('div', {}, ...holders.map((holder) => h('div', {}, who(holder))), isCut && soft('and possibly others')),
     relative(holders[0]?.requested, now),
-    waiting,
+    `${isCut ? 'up to ' : ''}${count(total - holders.length)}`,
   ];
 }

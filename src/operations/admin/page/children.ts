@@ -1,4 +1,4 @@
-import type { ChildView, Znode } from '../page-views.ts';
+import type { ChildView, SearchView, Znode } from '../page-views.ts';
 import { fetchApi } from './api.ts';
 import { fill, h, soft } from './dom.ts';
 import { bytes, count } from './format.ts';
@@ -8,28 +8,32 @@ import { atParameter, linkTo, type Moment } from './links.ts';
 export class ChildList {
   readonly #list = h('ul', { class: 'list' });
   readonly #pager = h('div', { class: 'pager' });
-  readonly element = h(
-    'div',
-    { class: 'card' },
-    h('input', {
-      type: 'search',
-      placeholder: 'Search all paths',
-      'aria-label': 'Search all paths',
-      oninput: (event) => this.#search((event.target as HTMLInputElement).value),
-    }),
-    this.#pager,
-    this.#list,
-  );
+  readonly #text = h('input', {
+    type: 'search',
+    placeholder: 'Search all paths',
+    'aria-label': 'Search all paths',
+    oninput: () => this.#update(),
+  });
+  readonly element = h('div', { class: 'card' }, this.#text, this.#pager, this.#list);
   readonly #at: Moment | undefined;
   readonly #signal: AbortSignal;
-  #znode: Znode;
+  #znode: Znode = { path: '/', exists: false };
   #loading = new AbortController();
 
-  constructor(znode: Znode, at: Moment | undefined, signal: AbortSignal) {
-    this.#znode = znode;
+  constructor(at: Moment | undefined, signal: AbortSignal) {
     this.#at = at;
     this.#signal = signal;
-    this.#showPage();
+  }
+
+  /** The index of the first child on the current page. */
+  get from(): number | undefined {
+    return this.#znode.page?.from;
+  }
+
+  /** Shows the children of the znode, or repeats the search if there is one. */
+  show(znode: Znode): void {
+    this.#znode = znode;
+    this.#update();
   }
 
   #showPage(): void {
@@ -39,7 +43,8 @@ export class ChildList {
     const reason = !exists ? 'no such znode' : isHidden ? 'children hidden by its ACL' : 'no children';
     fill(this.#list, ...rows, rows.length === 0 && remark(reason));
     this.#list.scrollTop = 0;
-    if (page === undefined || page.total === children.length) return fill(this.#pager);
+    if (page === undefined || page.total === children.length)
+      return fill(this.#pager, rows.length > 1 && status(`${count(rows.length)} children`));
     const { from, size, total } = page;
     const end = from + children.length;
     const button = (label: string, symbol: string, to: number, disabled: boolean): HTMLElement =>
@@ -48,7 +53,7 @@ export class ChildList {
       this.#pager,
       button('First page', '«', 0, from === 0),
       button('Previous page', '‹', Math.max(0, from - size), from === 0),
-      h('span', { role: 'status' }, `${count(from + 1)}–${count(end)} of ${count(total)}`),
+      status(`${count(from + 1)}–${count(end)} of ${count(total)}`),
       button('Next page', '›', end, end === total),
       button('Last page', '»', Math.floor((total - 1) / size) * size, end === total),
     );
@@ -63,19 +68,21 @@ export class ChildList {
     });
   }
 
-  #search(text: string): void {
+  #update(): void {
+    const text = this.#text.value;
     this.#loading.abort();
     if (text === '') return this.#showPage();
     fill(this.#pager);
     fill(this.#list, remark('searching …'));
-    void this.#load<{ found: string[]; isAll: boolean }>('search', { text }, ({ found, isAll }) =>
+    void this.#load<SearchView>('search', { text }, ({ found, total }) => {
+      const part = total > found.length ? `the first ${found.length} of ` : '';
+      fill(this.#pager, total > 1 && status(`${part}${count(total)} matches`));
       fill(
         this.#list,
-        !isAll && remark(`the first ${found.length} matches`),
         ...found.map((path) => this.#row(path, path)),
-        found.length === 0 && remark('no match among the paths that these credentials can list'),
-      ),
-    );
+        total === 0 && remark('no match among the paths that these credentials can list'),
+      );
+    });
   }
 
   /** Cancels the previous request. A failure takes the place of the list. */
@@ -95,6 +102,8 @@ export class ChildList {
     return h('li', {}, h('a', { href: linkTo(path, this.#at) }, h('span', {}, text), details));
   }
 }
+
+const status = (text: string): HTMLElement => h('span', { role: 'status' }, text);
 
 const remark = (text: string): HTMLElement => h('li', { class: 'soft' }, text);
 

@@ -5,13 +5,24 @@ import { count } from './format.ts';
 /** The URLs of the pages that can be reached from the current one. */
 export type PageLinks = Readonly<Record<'First' | 'Previous' | 'Next' | 'Last', string>>;
 
-/** Adds the links to the other pages to the card of a list, unless that shows all items. */
+/** The links of a list that is paged by the ids of its items. `linkTo` gives the URL with a cursor. */
+export function cursorLinks({ items }: Page<{ readonly id: string }>, linkTo: (cursor: string) => string): PageLinks {
+  const [first, last] = [items.at(0), items.at(-1)];
+  return {
+    First: linkTo('first'),
+    Previous: linkTo(first === undefined ? 'last' : `before:${first.id}`),
+    Next: linkTo(last === undefined ? 'last' : `after:${last.id}`),
+    Last: linkTo('last'),
+  };
+}
+
+/** Adds the links to the other pages below the title of a list's card, unless that shows all items. */
 export function withPager(card: HTMLElement, { total, offset, items }: Page<unknown>, links: PageLinks): HTMLElement {
   if (items.length >= total) return card;
   const end = offset + items.length;
   const link = (text: keyof PageLinks, isEnabled: boolean): HTMLElement =>
     isEnabled ? h('a', { href: links[text] }, text) : soft(text);
-  card.append(
+  card.firstElementChild?.after(
     h(
       'div',
       { class: 'row' },

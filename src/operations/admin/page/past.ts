@@ -1,5 +1,5 @@
 import type { HistoryEntry, HistoryView } from '../page-views.ts';
-import { fetchApi, UnreachableError } from './api.ts';
+import { fetchApi } from './api.ts';
 import { button, fill, h, note, table } from './dom.ts';
 import { bestFormat, bytesOf, count, counted, time } from './format.ts';
 import { linkTo, type Moment } from './links.ts';
@@ -52,7 +52,10 @@ export async function fillHistory(element: HTMLElement, path: string, signal: Ab
       change.session ?? '',
       dataText(change),
     ]);
-    const more = total > changes.length ? `The last ${changes.length} of ${count(total)} changes.` : '';
+    const more =
+      total > changes.length
+        ? `The last ${changes.length} of ${count(total)} changes.`
+        : !isHidden && changes.at(-1)?.type !== 'created' && 'The log does not reach back to older changes.';
     if (rows.length === 0) return fill(element, isHidden ? 'hidden by its ACL' : 'no change since the oldest log');
     fill(
       element,
@@ -63,7 +66,6 @@ export async function fillHistory(element: HTMLElement, path: string, signal: Ab
         ' This server has logged the unconfirmed changes, but does not know whether they were committed.',
     );
   } catch (error) {
-    if (error instanceof UnreachableError) throw error;
     fill(element, (error as Error).message);
   }
 }

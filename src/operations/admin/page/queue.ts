@@ -6,7 +6,7 @@ import { type Fact, factCard, factElement } from './facts.ts';
 import { count } from './format.ts';
 import { suspendBriefly } from './gestures.ts';
 import { linkTo, linkToRecipe } from './links.ts';
-import { withPager } from './pager.ts';
+import { cursorLinks, withPager } from './pager.ts';
 import { excerpt, listCard, relative } from './recipe-parts.ts';
 import { stackTrace } from './stack-trace.ts';
 
@@ -145,13 +145,11 @@ function pendingCard(title: string, name: ListName, { queue, now, linkWith }: Qu
     element.priority,
     relative(element.due ?? element.since, now),
   ]);
-  const [first, last] = [list.items.at(0), list.items.at(-1)];
-  return withPager(rows, list, {
-    First: linkWith(name, 'first'),
-    Previous: linkWith(name, first === undefined ? 'last' : `before:${first.id}`),
-    Next: linkWith(name, last === undefined ? 'last' : `after:${last.id}`),
-    Last: linkWith(name, 'last'),
-  });
+  return withPager(
+    rows,
+    list,
+    cursorLinks(list, (cursor) => linkWith(name, cursor)),
+  );
 }
 
 /** The name of a dead letter does not say when it failed, so these pages start at an offset. */

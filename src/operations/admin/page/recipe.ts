@@ -4,16 +4,17 @@ import { fetchApi } from './api.ts';
 import { h, soft } from './dom.ts';
 import { factCard } from './facts.ts';
 import { duration, time } from './format.ts';
-import { linkTo } from './links.ts';
+import { linkTo, linkToRecipe } from './links.ts';
+import { cursorLinks, withPager } from './pager.ts';
 import { queueCards } from './queue.ts';
 import { excerpt, listCard, nextOf, relative, statusOf, timesOf, who } from './recipe-parts.ts';
 import { stackTrace } from './stack-trace.ts';
 
 /* The page of one recipe. */
 
-type Wanted = { readonly kind: string; readonly path: string; readonly text: string };
+type Wanted = { readonly kind: string; readonly path: string };
 
-/** `query` is that of the page's URL, which has the search and the pages of a queue. */
+/** `query` is that of the page's URL, which has the search and the pages of the lists. */
 export async function recipeCards(
   wanted: Wanted,
   query: URLSearchParams,
@@ -24,9 +25,8 @@ export async function recipeCards(
   const view = await fetchApi<RecipeView & { readonly now: number }>('recipe', parameters, signal);
   if (view.kind === 'queue') return queueCards(view, view.now, query, change);
   if (view.kind === 'schedule') return scheduleCards(view, view.now);
-  return [
-    view.kind === 'map' ? mapCard(view, view.now) : contenderCard('Holders and waiters', view.contenders, view.now),
-  ];
+  if (view.kind === 'map') return [mapCard(view, view.now, query)];
+  return [contenderCard('Holders and waiters', view.contenders, view.now)];
 }
 
 const contenderCard = (title: string, contenders: Some<ContenderView>, now: number): HTMLElement =>
@@ -45,7 +45,7 @@ function scheduleCards(schedule: ScheduleView, now: number): HTMLElement[] {
       ['next run', h('span', {}, nextOf(schedule, now), next !== null && h('div', { class: 'soft' }, time(next)))],
       ['last success', relative(schedule.lastSuccess, now)],
     ),
-    listCard('Runs', runs, ['due', 'outcome', 'error', 'attempts', 'took', 'label'], (run) => [
+    listCard('Latest runs', runs, ['due', 'outcome', 'error', 'attempts', 'took', 'label'], (run) => [
       run.lastDue === undefined || run.lastDue === run.due ? time(run.due) : `${time(run.due)} to ${time(run.lastDue)}`,
       statusOf(run),
       h('div', {}, run.error, stackTrace(`${schedule.path} ${run.due}`, run.stack)),
@@ -57,10 +57,25 @@ function scheduleCards(schedule: ScheduleView, now: number): HTMLElement[] {
   ];
 }
 
-const mapCard = ({ entries }: MapView, now: number): HTMLElement =>
-  listCard('Keys', entries, ['key', 'value', 'written', 'expires'], ({ path, key, data, written, deadline }) => [
-    h('a', { href: linkTo(path) }, key === '' ? '(empty)' : key),
-    excerpt(data),
-    relative(written, now),
-    deadline === null ? soft('never') : relative(deadline, now),
+function mapCard({ path, entries }: MapView, now: number, query: URLSearchParams): HTMLElement {
+  const rows = listCard('Keys', entries, ['key', 'value', 'written', 'expires'], (entry) => [
+    h('a', { href: linkTo(entry.path) }, keyText(entry.key)),
+    excerpt(entry.data),
+    relative(entry.written, now),
+    deadlineOf(entry.deadline, now),
   ]);
+  const linkWith = (cursor: string): string =>
+    `${linkToRecipe('map', path)}?${new URLSearchParams({ ...Object.fromEntries(query), entries: cursor })}`;
+  return withPager(rows, entries, cursorLinks(entries, linkWith));
+}
+
+/** Quotes a key that would otherwise be invisible, or look like another one. */
+const keyText = (key: string): string => (/^$|^[\s"]|\s$|[\p{Cc}\p{Cs}]/u.test(key) ? JSON.stringify(key) : key);
+
+function deadlineOf(deadline: number | null, now: number): HTMLElement {
+  if (deadline === null) return soft('never');
+  const distance = deadline > now ? relative(deadline, now) : h('span', { class: 'warn' }, 'expired, not deleted yet');
+  // A `ttl` can end after the last date that JavaScript has.
+  const isDate = !Number.isNaN(new Date(deadline).getTime());
+  return h('div', { class: 'words' }, isDate && time(deadline), h('div', { class: 'soft' }, distance));
+}

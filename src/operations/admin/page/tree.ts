@@ -8,6 +8,7 @@ import { button, card, fill, h, note, soft, table } from './dom.ts';
 import { bestFormat, bytes, bytesOf, count, counted, type DataFormat, shown, time } from './format.ts';
 import { atParameter, linkTo, type Moment } from './links.ts';
 import { fillHistory, fillSlider } from './past.ts';
+import { refresher } from './refresh.ts';
 
 /** Shows a znode with its children, its data and its history. */
 export async function showTree(
@@ -18,27 +19,32 @@ export async function showTree(
 ): Promise<void> {
   const slider = h('div', { class: 'row' });
   const body = h('div', {}, note(at === undefined ? 'loading …' : 'rebuilding the tree …'));
-  fill(main, h('h1', {}, ...crumbs(path, at)), slider, body);
-  void fillSlider(slider, path, at, signal);
-  let znode: Znode;
+  const list = new ChildList(at, signal);
+  const { load, controls } = refresher(signal, async (loading) => {
+    void fillSlider(slider, path, at, loading);
+    const znode = await fetchApi<Znode>('znode', { path, from: list.from, at: atParameter(at) }, loading);
+    loading.throwIfAborted();
+    const history = h('div', { class: 'history' });
+    const details = [...changesOf(znode, signal), ...detailsOf(znode, at), card('History', history)];
+    list.show(znode);
+    fill(
+      body,
+      znode.damagedAfter !== undefined &&
+        problem(`The files are damaged. This is the tree after ${znode.damagedAfter}, which is older than requested.`),
+      znode.unconfirmedAfter !== undefined &&
+        problem(`This tree includes transactions after ${znode.unconfirmedAfter} that are not known to be committed.`),
+      h('div', { class: 'tree' }, list.element, h('div', { class: 'stack' }, ...details)),
+    );
+    void fillHistory(history, path, loading);
+  });
+  fill(main, h('h1', {}, ...crumbs(path, at)), h('div', { class: 'row' }, ...controls), slider, body);
   try {
-    znode = await fetchApi<Znode>('znode', { path, at: atParameter(at) }, signal);
+    await load();
   } catch (error) {
     if (at === undefined || error instanceof UnreachableError || error instanceof AccessDeniedError) throw error;
     // The slider stays, for another choice.
-    return fill(body, problem(`This point in time cannot be shown. ${(error as Error).message}`));
+    fill(body, problem(`This point in time cannot be shown. ${(error as Error).message}`));
   }
-  const history = h('div', { class: 'history' });
-  const details = [...changesOf(znode, signal), ...detailsOf(znode, at), card('History', history)];
-  fill(
-    body,
-    znode.damagedAfter !== undefined &&
-      problem(`The files are damaged. This is the tree after ${znode.damagedAfter}, which is older than requested.`),
-    znode.unconfirmedAfter !== undefined &&
-      problem(`This tree includes transactions after ${znode.unconfirmedAfter} that are not known to be committed.`),
-    h('div', { class: 'tree' }, new ChildList(znode, at, signal).element, h('div', { class: 'stack' }, ...details)),
-  );
-  await fillHistory(history, path, signal);
 }
 
 const problem = (text: string): HTMLElement => h('p', { class: 'error' }, text);

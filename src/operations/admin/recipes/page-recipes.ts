@@ -1,8 +1,10 @@
 import { checkedPath } from '../../../client/session/arguments.ts';
-import { parentsOf } from '../../../recipes/queues/layout.ts';
+import { entryOf, parentsOf } from '../../../recipes/queues/layout.ts';
 import { checkHasTree, PageError } from '../page-error.ts';
 import type { PageRequest } from '../page-tree.ts';
+import { byRank, type Hit, TextSearch } from '../text-search.ts';
 import { Catalogue } from './catalogue.ts';
+import { Least } from './least.ts';
 import { lockAt } from './locks.ts';
 import { mapAt, mapSummaryAt } from './maps.ts';
 import { cursorIn } from './paging.ts';
@@ -16,15 +18,15 @@ const ROWS = 100;
 /** In the list of all recipes: the contenders of a lock, or the runs of a schedule. */
 const BRIEF = 3;
 
-const textOf = ({ url }: PageRequest): string => (url.searchParams.get('text') ?? '').toLowerCase();
+const searchOf = ({ url }: PageRequest): TextSearch => new TextSearch(url.searchParams.get('text') ?? '');
 
 const queueQueryOf = (parameters: URLSearchParams, mayChange: boolean): QueueQuery => ({
   count: ROWS,
   from: Number(parameters.get('from')) || 0,
   cursors: {
-    waiting: cursorIn(parameters, 'waiting'),
-    delayed: cursorIn(parameters, 'delayed'),
-    retrying: cursorIn(parameters, 'retrying'),
+    waiting: cursorIn(parameters, 'waiting', entryOf),
+    delayed: cursorIn(parameters, 'delayed', entryOf),
+    retrying: cursorIn(parameters, 'retrying', entryOf),
   },
   find: parameters.get('find'),
   mayChange,
@@ -43,39 +45,44 @@ export class PageRecipes {
   async list(request: PageRequest): Promise<RecipeList> {
     const { host, caller } = request;
     checkHasTree(host);
-    const [reader, text] = [new Reader(host, caller), textOf(request)];
+    const [reader, search] = [new Reader(host, caller), searchOf(request)];
     const { time, recipes } = await this.#catalogue.find(host);
-    const paths: Record<RecipeKind, string[]> = {
-      queue: [],
-      schedule: [],
-      lock: [],
-      election: [],
-      semaphore: [],
-      map: [],
-    };
-    await reader.each(recipes, ({ kind, path }) => {
-      if (path.toLowerCase().includes(text) && caller.canSee(path)) paths[kind].push(path);
-    });
     const some = async <View>(
-      all: readonly string[],
+      wanted: RecipeKind,
       viewOf: (path: string) => View | Promise<View>,
-    ): Promise<Some<View>> => ({
-      total: all.length,
-      items: await reader.each(all.slice(0, ROWS).sort(), viewOf),
-    });
-    const sizes = await reader.each(paths.queue, (path) => ({ path, size: reader.count(parentsOf(path).entries) }));
-    const longest = sizes.sort((a, b) => b.size - a.size).map(({ path }) => path);
-    const queues = await some(longest, (path) => queueSummaryAt(path, reader));
+      sizeOf: (path: string) => number = () => 0,
+    ): Promise<Some<View>> => {
+      const hits = new Least<Hit & { size: number }>(
+        ROWS,
+        (a, b) => a.rank - b.rank || b.size - a.size || byRank(a, b),
+      );
+      for (const [i, { kind, path }] of recipes.entries()) {
+        if (kind === wanted && search.matches(path) && caller.canSee(path))
+          hits.add({ ...search.hit(path), size: sizeOf(path) });
+        if (i % 64 === 0) await reader.pause();
+      }
+      return { total: hits.total, items: await reader.each(hits.sorted(), ({ name }) => viewOf(name)) };
+    };
+    const exactFirst = (a: { path: string }, b: { path: string }): number =>
+      search.hit(a.path).rank - search.hit(b.path).rank;
+    const queues = await some(
+      'queue',
+      (path) => queueSummaryAt(path, reader),
+      (path) => reader.count(parentsOf(path).entries),
+    );
     const locks = await reader.each(['election', 'semaphore', 'lock'] as const, (kind) =>
-      some(paths[kind], (path) => lockAt(kind, path, BRIEF, reader)),
+      some(kind, (path) => lockAt(kind, path, BRIEF, reader)),
     );
     return {
       now: reader.now,
       searched: time,
-      queues: { ...queues, items: queues.items.toSorted((a, b) => b.waiting - a.waiting) },
-      schedules: await some(paths.schedule, (path) => scheduleAt(path, BRIEF, reader)),
-      locks: { total: locks.reduce((sum, { total }) => sum + total, 0), items: locks.flatMap(({ items }) => items) },
-      maps: await some(paths.map, (path) => mapSummaryAt(path, reader)),
+      queues: { ...queues, items: queues.items.toSorted((a, b) => exactFirst(a, b) || b.waiting - a.waiting) },
+      schedules: await some('schedule', (path) => scheduleAt(path, BRIEF, reader)),
+      locks: {
+        total: locks.reduce((sum, { total }) => sum + total, 0),
+        items: locks.flatMap(({ items }) => items).sort(exactFirst),
+      },
+      maps: await some('map', (path) => mapSummaryAt(path, reader)),
     };
   }
 
@@ -93,7 +100,7 @@ export class PageRecipes {
     const kind = searchParams.get('kind');
     if (kind === 'queue') return queueAt(path, queueQueryOf(searchParams, this.#allowsChanges), reader);
     if (kind === 'schedule') return scheduleAt(path, 2 * ROWS, reader);
-    if (kind === 'map') return mapAt(path, ROWS, textOf(request), reader);
+    if (kind === 'map') return mapAt(path, ROWS, searchOf(request), searchParams, reader);
     if (['lock', 'election', 'semaphore'].includes(kind ?? ''))
       return lockAt(kind as LockView['kind'], path, ROWS, reader);
     throw new PageError(400, 'The parameter kind must be queue, schedule, map, lock, election or semaphore.');

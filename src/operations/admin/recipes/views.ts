@@ -125,6 +125,8 @@ export interface MapSummary {
 
 export interface EntryView {
   readonly path: string;
+  /** Stands for the key in a cursor. */
+  readonly id: string;
   readonly key: string;
   readonly data: Excerpt | null;
   readonly written: number | null;
@@ -132,7 +134,7 @@ export interface EntryView {
 }
 
 export interface MapView extends MapSummary {
-  readonly entries: Some<EntryView>;
+  readonly entries: Page<EntryView>;
 }
 
 export type RecipeView = LockView | QueueView | ScheduleView | MapView;
@@ -141,7 +143,7 @@ export interface RecipeList {
   readonly now: number;
   /** When the tree was last searched for recipes. What each one shows is current. */
   readonly searched: number;
-  /** The longest first. */
+  /** The longest first, after any that the filter names exactly. */
   readonly queues: Some<QueueSummary>;
   readonly schedules: Some<ScheduleView>;
   readonly locks: Some<LockView>;

@@ -279,5 +279,5 @@ test('a listing survives the deletion of the children that it has not reached', 
   await Promise.all(keys.map((key) => map.set(key, 1)));
   const [view] = await Promise.all([recipe('map', '/map'), ...keys.map((key) => map.delete(key))]);
   expect(view.entries.total).toBeLessThanOrEqual(20_000);
-  expect((await recipe('map', '/map')).entries).toEqual({ total: 0, items: [] });
+  expect((await recipe('map', '/map')).entries).toEqual({ total: 0, offset: 0, items: [] });
 });
