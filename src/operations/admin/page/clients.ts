@@ -24,7 +24,7 @@ interface Watches {
   } | null;
 }
 
-const pathLink = (path: string): HTMLElement => h('a', { href: linkTo(path) }, path);
+const pathLink = (path: string): HTMLElement => h('a', { href: linkTo(path), class: 'identity' }, path);
 
 /** Collapses a list of more than three items, which are the first of `total`. */
 function lines(items: readonly HTMLElement[], total = items.length): HTMLElement {

@@ -26,7 +26,7 @@ const asNode = (child: Node | string | number): Node | string => (child instance
 
 export function table(heads: readonly string[], rows: readonly (readonly Child[])[]): HTMLElement {
   const head = h('tr', {}, ...heads.map((text) => h('th', { scope: 'col' }, text)));
-  const body = rows.map((cells) => h('tr', {}, ...cells.map((cell) => h('td', {}, cell))));
+  const body = rows.map((cells) => h('tr', {}, ...cells.map((cell, i) => h('td', { 'data-head': heads[i] }, cell))));
   return h('div', { class: 'table' }, h('table', {}, h('thead', {}, head), h('tbody', {}, ...body)));
 }
 
