@@ -13,14 +13,18 @@ import type { ServiceHost } from '../../server/node/service.ts';
 /** The schemes with which a reverse proxy authenticates its own users. It passes their header on. */
 const PROXY_SCHEMES = /^(?:basic|bearer|negotiate|ntlm)$/i;
 
+const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-forwarded-host'];
+
 /** `customSchemes` are those of the option `authProviders`. They are verified even if a proxy could use them too. */
 export function requestCredentials(
   { socket, headersDistinct }: IncomingMessage,
   customSchemes: readonly string[],
 ): RequestCredentials {
   const isSecure = socket instanceof TLSSocket;
+  const address = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   const client = {
-    address: (socket.remoteAddress ?? '').replace(/^::ffff:/, ''),
+    // An ACL that trusts the proxy's address, such as the application's own 127.0.0.1, must not admit its users.
+    address: PROXY_HEADERS.some((name) => name in headersDistinct) ? `proxy-${address}` : address,
     isSecure,
     peerCertificate: isSecure ? socket.getPeerX509Certificate()?.raw : undefined,
   };

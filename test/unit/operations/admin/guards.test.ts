@@ -14,6 +14,32 @@ afterEach(stopServers);
 const ANN = { perms: 31, scheme: 'digest', id: digestId('ann:pass') };
 const SUPER = { superDigest: digestId('super:secret') };
 
+it("the users of a proxy do not get the rights of the proxy's address", async () => {
+  const { node, port, audit } = await startServer({ admin: { pageChanges: true } });
+  await node.session.create('/open');
+  const acl = ['127.0.0.1', '0.0.0.0/0', '::/0'].map((id) => ({ perms: 31, scheme: 'ip', id }));
+  await node.session.create('/local', 'private', { acl });
+  const attempt = async (path: string, headers: Record<string, string>) => {
+    const body = JSON.stringify({ kind: 'setData', path, data: '', version: node.tree.exists(path)!.version });
+    const { isHidden = false } = await askJson(port, `/api/znode?path=${path}`, { headers });
+    const change = await ask(port, '/api/change', {
+      body,
+      headers: { 'content-type': 'application/json', ...headers },
+    });
+    return [isHidden, change.status];
+  };
+  for (const headers of [
+    { 'x-forwarded-host': 'localhost' },
+    { 'x-forwarded-for': '10.0.0.1' },
+    { forwarded: 'for=x' },
+  ]) {
+    expect(await attempt('/local', headers)).toEqual([true, 403]);
+    expect(await attempt('/open', headers)).toEqual([false, 200]);
+  }
+  expect(audit.findLast((line) => line.includes('znode=/open'))).toContain('ip=proxy-127.0.0.1');
+  expect(await attempt('/local', {})).toEqual([false, 200]);
+});
+
 describe('snapshot and restore', () => {
   it('need permissions on every znode, not only on the root', async () => {
     const { node, port } = await startServer({ ...SUPER, admin: { restore: true, restoreInterval: 0 } });
