@@ -19,7 +19,12 @@ export class FleetCards {
   readonly #decisions = h('div', { class: 'scroll', id: 'decisions', tabindex: 0 });
   readonly elements: readonly HTMLElement[] = [
     h('div', { class: 'grid' }, this.#summary),
-    h('div', { class: 'grid fleet' }, card('Instances', this.#instances), card('Autopilot decisions', this.#decisions)),
+    h(
+      'div',
+      { class: 'grid fleet' },
+      card('Instances', this.#instances),
+      card('Latest autopilot decisions', this.#decisions),
+    ),
   ];
 
   show(fleet: FleetView, ownId: number): void {

@@ -72,6 +72,23 @@ test("a semaphore's holders are in the order of their leases", async () => {
   expect(after.map(({ label }: { label: string }) => label)).toEqual(['0', '1', '2', '3', '4']);
 });
 
+test('the lists of recipes show the same ones when they are cut off', async () => {
+  const { before, after } = await restarted(
+    async ({ session }) => {
+      const paths = numbered('/r/recipe', 110);
+      await Promise.all(paths.map((path) => session.createPath(`${path}/map/.map/0`)));
+      await Promise.all(paths.map((path) => new Queue(session, `${path}/queue`, { codec: text }).put('job')));
+      return '/r';
+    },
+    async (port) => {
+      const { maps, queues } = await askJson(port, '/api/recipes');
+      return { maps, queues };
+    },
+  );
+  expect([before.maps.total, before.queues.total, before.maps.items.length]).toEqual([110, 110, 100]);
+  expect(after).toEqual(before);
+});
+
 test.runIf(has('chromium'))('the page shows the oldest element, and the newest dead letter first', async () => {
   const { port } = await restarted(fillQueue, async () => {});
   const browser = await openBrowser();
