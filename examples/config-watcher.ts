@@ -7,7 +7,7 @@ import { createTestEnsemble } from 'zab-ensemble/testing';
  * trip, and is notified of changes. A process without a replica passes a session instead of its node.
  */
 
-await using ensemble = await createTestEnsemble();
+await using ensemble = await createTestEnsemble({ fleet: true });
 const [admin, ...applications] = ensemble.nodes;
 const { session } = admin;
 await session.create('/config');

@@ -7,7 +7,7 @@ import { createTestEnsemble } from 'zab-ensemble/testing';
  * ensemble.
  */
 
-await using ensemble = await createTestEnsemble();
+await using ensemble = await createTestEnsemble({ fleet: true });
 await ensemble.nodes[0].session.create('/job');
 
 const history: string[] = [];

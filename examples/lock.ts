@@ -23,7 +23,7 @@ class GuardedResource {
   }
 }
 
-await using ensemble = await createTestEnsemble();
+await using ensemble = await createTestEnsemble({ fleet: true });
 const [first, second] = ensemble.nodes;
 const resource = new GuardedResource();
 

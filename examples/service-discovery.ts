@@ -11,7 +11,7 @@ interface Payload {
   readonly version: string;
 }
 
-await using ensemble = await createTestEnsemble();
+await using ensemble = await createTestEnsemble({ fleet: true });
 const [shop, ...hosts] = ensemble.nodes;
 
 // Two processes provide the service. The node's kept session registers them again after an expiry.
