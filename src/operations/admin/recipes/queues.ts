@@ -33,8 +33,9 @@ export async function queueSummaryAt(path: string, reader: Reader): Promise<Queu
       if (due === undefined || taken.has(name)) return;
       if (due > now) return void delayed++;
       waiting++;
-      const element = { parent, name, since: due || ctime };
-      if (oldest === undefined || byAge(element, oldest) < 0) oldest = element;
+      const since = due || ctime;
+      if (oldest === undefined || since < oldest.since || (since === oldest.since && name < oldest.name))
+        oldest = { parent, name, since };
     });
   const found = oldest && { path: childPath(oldest.parent, oldest.name), since: oldest.since };
   return {
