@@ -1,9 +1,9 @@
-import type { DeadLetterChange } from '../page-views.ts';
 import type { LockView, RecipeList } from '../recipes/views.ts';
 import { fetchApi, requestChange } from './api.ts';
 import { fill, h, soft } from './dom.ts';
 import { clock, count } from './format.ts';
 import { linkToRecipe } from './links.ts';
+import type { ChangeLetter } from './queue.ts';
 import { recipeCards } from './recipe.ts';
 import { listCard, nextOf, relative, statusOf, timesOf, who } from './recipe-parts.ts';
 import { refresher } from './refresh.ts';
@@ -38,15 +38,22 @@ export async function showApplication(
     value: query.get(parameter) ?? '',
   });
   const cards = h('div', { class: 'stack' });
+  let keepsLetters = false;
   const { load, reload, controls } = refresher(signal, async (loading) => {
+    const isPartial = keepsLetters;
+    keepsLetters = false;
     const content =
       kind === ''
         ? listCards(await fetchApi<RecipeList>('recipes', { text: filter.value }, loading))
         : await recipeCards({ kind, path }, query, loading, change);
     loading.throwIfAborted();
-    refill(cards, content);
+    refill(cards, content, isPartial ? cards.querySelector('.letters') : null);
   });
-  const change = (request: DeadLetterChange): Promise<void> => requestChange(request, signal).then(reload);
+  const change: ChangeLetter = async (request, keeps) => {
+    await requestChange(request, signal);
+    keepsLetters = keeps;
+    reload();
+  };
   await load();
   let timer = 0;
   filter.addEventListener('input', () => {
@@ -59,12 +66,22 @@ export async function showApplication(
   fill(main, title, tools, cards);
 }
 
-/** Replaces the cards, and keeps their tables scrolled as they were. */
-function refill(cards: HTMLElement, content: readonly HTMLElement[]): void {
+/**
+ * Replaces the cards, and keeps their tables scrolled as they were. The card `letters` only gets its new title, so that
+ * no other job's button moves under the pointer after an action.
+ */
+function refill(cards: HTMLElement, content: readonly HTMLElement[], letters: Element | null): void {
   const tables = (): (Element | null)[] =>
     Array.from(cards.querySelectorAll('.scrolling'), (list) => list.querySelector('.table'));
   const tops = tables().map((table) => table?.scrollTop);
-  fill(cards, ...content);
+  if (letters === null) fill(cards, ...content);
+  else {
+    const at = content.findIndex((card) => card.matches('.letters'));
+    for (const card of Array.from(cards.children)) if (card !== letters) card.remove();
+    letters.before(...content.slice(0, at));
+    letters.after(...content.slice(at + 1));
+    letters.firstElementChild!.replaceWith(content[at].firstElementChild!);
+  }
   for (const [i, table] of tables().entries()) table?.scrollTo({ top: tops[i] });
 }
 

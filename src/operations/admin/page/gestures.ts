@@ -32,9 +32,3 @@ export function ignoreRepeats(): void {
     if (event.repeat && event.key === 'Enter' && !(event.target instanceof HTMLTextAreaElement)) event.preventDefault();
   });
 }
-
-/** Suspends a part of a list that was just drawn. A click that comes so soon was aimed at what was there before. */
-export function suspendBriefly(element: HTMLElement): void {
-  element.inert = true;
-  setTimeout(() => element.removeAttribute('inert'), DOUBLE_CLICK.time);
-}

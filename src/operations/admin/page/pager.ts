@@ -21,7 +21,7 @@ export function withPager(card: HTMLElement, { total, offset, items }: Page<unkn
   if (items.length >= total) return card;
   const end = offset + items.length;
   const link = (text: keyof PageLinks, isEnabled: boolean): HTMLElement =>
-    isEnabled ? h('a', { href: links[text] }, text) : soft(text);
+    isEnabled ? h('a', { href: links[text], rel: text === 'Next' && 'next' }, text) : soft(text);
   card.firstElementChild?.after(
     h(
       'div',

@@ -4,7 +4,6 @@ import { UnreachableError } from './api.ts';
 import { button, card, fill, h, soft } from './dom.ts';
 import { type Fact, factCard, factElement } from './facts.ts';
 import { count } from './format.ts';
-import { suspendBriefly } from './gestures.ts';
 import { linkTo, linkToRecipe } from './links.ts';
 import { cursorLinks, withPager } from './pager.ts';
 import { excerpt, listCard, relative } from './recipe-parts.ts';
@@ -21,37 +20,34 @@ const MAX_TEXT = 1000;
 /** Says what the last action did to which job. It is outside the view, so it stays when the lists are drawn again. */
 export const outcome: HTMLElement = h('div', { id: 'outcome', role: 'status' });
 
+/** Applies a change and reads the queue again. With `keepsLetters`, the rows of the dead letters stay as they are. */
+export type ChangeLetter = (request: DeadLetterChange, keepsLetters: boolean) => Promise<void>;
+
 interface QueuePage {
   readonly queue: QueueView;
   readonly now: number;
   /** The URL of this page with one parameter replaced. */
   readonly linkWith: (name: string, value: string | number) => string;
   /** Undefined if the page is read-only. */
-  readonly buttonsOf: ((letter: ElementView) => HTMLElement) | undefined;
+  readonly change: ChangeLetter | undefined;
 }
 
-export function queueCards(
-  queue: QueueView,
-  now: number,
-  query: URLSearchParams,
-  change: (request: DeadLetterChange) => Promise<void>,
-): HTMLElement[] {
+export function queueCards(queue: QueueView, now: number, query: URLSearchParams, change: ChangeLetter): HTMLElement[] {
   const { path, found, mayChange } = queue;
   const page: QueuePage = {
     queue,
     now,
     linkWith: (name, value) =>
       `${linkToRecipe('queue', path)}?${new URLSearchParams({ ...Object.fromEntries(query), [name]: `${value}` })}`,
-    buttonsOf: mayChange
-      ? (letter) => letterButtons(letter, (kind) => change({ kind, path, id: letter.id }))
-      : undefined,
+    change: mayChange ? change : undefined,
   };
+  // The dead letters come first, because a retry makes another list grow.
   const lists = [
+    lettersCard(page),
     runningCard(page),
     pendingCard('Waiting', 'waiting', page),
     pendingCard('Delayed', 'delayed', page),
     pendingCard('Retrying', 'retrying', page),
-    lettersCard(page),
   ];
   for (const list of lists) list.classList.add('scrolling');
   return [...(found === null ? [] : foundCards(found, page)), summaryCard(page), ...lists];
@@ -107,7 +103,7 @@ function foundCards(found: readonly Match[], page: QueuePage): HTMLElement[] {
   );
 }
 
-function factsOf(match: Match, { now, buttonsOf }: QueuePage): Fact[] {
+function factsOf(match: Match, { queue: { path }, now, change }: QueuePage): Fact[] {
   if (match.state === 'completed') return [['its id becomes free', relative(match.keptUntil, now)]];
   const { state, element } = match;
   const event = state === 'running' ? 'taken' : state === 'dead letter' ? 'failed' : 'due';
@@ -121,7 +117,12 @@ function factsOf(match: Match, { now, buttonsOf }: QueuePage): Fact[] {
     state === 'running' && ['consumer', consumerOf(element)],
     ['value', excerpt(element.data), true],
     state === 'dead letter' && ['error', errorOf(element), true],
-    state === 'dead letter' && buttonsOf !== undefined && ['action', buttonsOf(element), true],
+    state === 'dead letter' &&
+      change !== undefined && [
+        'action',
+        letterButtons(element, (kind) => change({ kind, path, id: element.id }, false)),
+        true,
+      ],
   ];
   return facts.filter((fact) => fact !== false);
 }
@@ -153,21 +154,28 @@ function pendingCard(title: string, name: ListName, { queue, now, linkWith }: Qu
 }
 
 /** The name of a dead letter does not say when it failed, so these pages start at an offset. */
-function lettersCard({ queue: { letters }, now, linkWith, buttonsOf }: QueuePage): HTMLElement {
-  const heads = ['element', 'value', 'error', 'attempts', 'failed', ...(buttonsOf ? ['action'] : [])];
+function lettersCard({ queue: { path, letters }, now, linkWith, change }: QueuePage): HTMLElement {
+  const from = (offset: number): string => linkWith('from', Math.max(0, offset));
+  let next = letters.offset + PAGE;
+  const act = async (kind: DeadLetterChange['kind'], id: string): Promise<void> => {
+    await change?.({ kind, path, id }, true);
+    // The later letters have moved up, so the next page would otherwise skip one.
+    rows.querySelector('a[rel="next"]')?.setAttribute('href', from(--next));
+  };
+  const heads = ['element', 'value', 'error', 'attempts', 'failed', ...(change ? ['action'] : [])];
   const rows = listCard('Dead letters, newest first', letters, heads, (letter) => [
     elementLink(letter),
     valueCell(letter),
     errorOf(letter),
     letter.attempts,
     relative(letter.since, now),
-    ...(buttonsOf ? [buttonsOf(letter)] : []),
+    ...(change ? [letterButtons(letter, (kind) => act(kind, letter.id))] : []),
   ]);
-  const from = (offset: number): string => linkWith('from', Math.max(0, offset));
+  rows.classList.add('letters');
   return withPager(rows, letters, {
     First: from(0),
     Previous: from(letters.offset - PAGE),
-    Next: from(letters.offset + PAGE),
+    Next: from(next),
     Last: from(letters.total - PAGE),
   });
 }
@@ -179,16 +187,19 @@ function letterButtons(letter: ElementView, change: (kind: DeadLetterChange['kin
     cell.inert = true;
     try {
       await change(kind);
-      fill(outcome, h('p', {}, `${kind === 'retry' ? 'Retried' : 'Discarded'} ${titleOf(letter)}.`));
+      const done = kind === 'retry' ? 'Retried' : 'Discarded';
+      fill(outcome, h('p', {}, `${done} ${titleOf(letter)}.`));
+      // Text alone would make the row lower, and move those below it.
+      fill(cell, h('button', { disabled: true }, done));
     } catch (error) {
       const result = error instanceof UnreachableError ? 'has an unknown outcome' : 'failed';
       fill(
         outcome,
         h('p', { class: 'bad' }, `The ${kind} of ${titleOf(letter)} ${result}. ${(error as Error).message}`),
       );
-      cell.inert = false;
       offer();
     }
+    cell.inert = false;
   };
   const confirm = (): void =>
     fill(
@@ -205,6 +216,5 @@ function letterButtons(letter: ElementView, change: (kind: DeadLetterChange['kin
       button('Discard', confirm),
     );
   offer();
-  suspendBriefly(cell);
   return cell;
 }

@@ -1,4 +1,3 @@
-import type { DeadLetterChange } from '../page-views.ts';
 import type { ContenderView, MapView, RecipeView, ScheduleView, Some } from '../recipes/views.ts';
 import { fetchApi } from './api.ts';
 import { h, soft } from './dom.ts';
@@ -6,7 +5,7 @@ import { factCard } from './facts.ts';
 import { duration, time } from './format.ts';
 import { linkTo, linkToRecipe } from './links.ts';
 import { cursorLinks, withPager } from './pager.ts';
-import { queueCards } from './queue.ts';
+import { type ChangeLetter, queueCards } from './queue.ts';
 import { excerpt, listCard, nextOf, relative, statusOf, timesOf, who } from './recipe-parts.ts';
 import { stackTrace } from './stack-trace.ts';
 
@@ -19,7 +18,7 @@ export async function recipeCards(
   wanted: Wanted,
   query: URLSearchParams,
   signal: AbortSignal,
-  change: (request: DeadLetterChange) => Promise<void>,
+  change: ChangeLetter,
 ): Promise<HTMLElement[]> {
   const parameters = { ...Object.fromEntries(query), ...wanted };
   const view = await fetchApi<RecipeView & { readonly now: number }>('recipe', parameters, signal);

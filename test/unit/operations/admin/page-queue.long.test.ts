@@ -92,7 +92,7 @@ test.runIf(has('chromium'))('the stacks of dead letters and runs are collapsed, 
 });
 
 test.runIf(has('chromium'))('one gesture concerns one job, and the page names it', async () => {
-  const { page, queue, open, card, refresh } = await start();
+  const { page, queue, open, card } = await start();
   for (const id of ['a', 'b', 'c', ID]) {
     await queue.put('value', { id });
     await (await queue.take()).setAside();
@@ -101,7 +101,6 @@ test.runIf(has('chromium'))('one gesture concerns one job, and the page names it
   page.on('request', (request) => request.method() === 'POST' && posts.push(request.postDataJSON().kind));
   const button = (title: string, name: string) => card(title).getByRole('button', { name, exact: true }).first();
   const says = (words: string) => page.getByRole('status').getByText(words).waitFor();
-  await page.clock.install();
   await open('queue/q?find=a');
   await doubleClick(button('Found', 'Discard'), button('Found', 'Discard for good'));
   await button('Found', 'Cancel').press('Enter');
@@ -112,10 +111,8 @@ test.runIf(has('chromium'))('one gesture concerns one job, and the page names it
   await card('Not found').waitFor();
 
   const retry = button('Dead letters', 'Retry');
-  await doubleClick(
-    retry,
-    page.locator('.recipes', { hasText: 'first (2)' }).getByText('Retry', { exact: true }).first(),
-  );
+  await doubleClick(retry);
+  await card('Dead letters, newest first (2)').waitFor();
   await says(`Retried ${ID}.`);
 
   // The list is drawn again while the mouse button is down.
@@ -126,17 +123,40 @@ test.runIf(has('chromium'))('one gesture concerns one job, and the page names it
   await old!.waitForElementState('hidden');
   await page.mouse.up();
 
-  // A click right after the list was drawn was meant for another row. The clock stands still to keep that moment.
-  await page.clock.pauseAt(Date.now() + 3_600_000);
-  await refresh();
-  await retry.click({ force: true });
-  await page.clock.resume();
   await queue.discard('c');
   await button('Dead letters', 'Discard').click();
   await button('Dead letters', 'Discard for good').press('Enter');
   await says('The discard of c failed. The dead letter no longer exists.');
   expect(posts).toEqual(['discard', 'retry', 'discard']);
 });
+
+test.runIf(has('chromium'))(
+  'no row moves after an action, so quick clicks reach the jobs that they aim at',
+  async () => {
+    const { page, queue, open, card } = await start();
+    await queue.putAll(Array.from({ length: 103 }, (_, i) => `job ${103 - i}`));
+    for (let i = 0; i < 103; i++) await (await queue.take()).setAside();
+    await page.setViewportSize({ width: 1280, height: 1200 });
+    await open('queue/q');
+    const letters = card('Dead letters');
+    const places = [];
+    for (const i of [0, 1, 3])
+      places.push((await letters.getByRole('button', { name: 'Retry' }).nth(i).boundingBox())!);
+    for (const [i, { x, y }] of places.entries()) {
+      await page.mouse.click(x + 5, y + 5);
+      await card(`Waiting (${i + 1})`).waitFor();
+      // A second click that is too late for a double click finds the same row.
+      await page.mouse.click(x + 5, y + 5);
+    }
+    expect(await card('Waiting').locator('code').allTextContents()).toEqual(['job 1', 'job 2', 'job 4']);
+    expect(await letters.getByRole('button', { name: 'Retried' }).first().boundingBox()).toMatchObject({
+      y: places[0].y,
+    });
+    await letters.getByRole('link', { name: 'Next' }).click();
+    await letters.getByText('98 to 100').waitFor();
+    expect(await letters.locator('code').allTextContents()).toEqual(['job 101', 'job 102', 'job 103']);
+  },
+);
 
 test.runIf(has('chromium'))('a text that is cut off says so', async () => {
   const { page, queue, open } = await start();
