@@ -70,7 +70,7 @@ function adminService(options: ResolvedAdmin, { archive, ...access }: ServiceCon
   const isExposed = !isLoopback(listenHost) && (tls === undefined || portUnification === true);
   return {
     open: (host) => {
-      const warning = `admin server accepts plain HTTP on ${listenHost}: credentials and data are not encrypted (admin.forceHttps, option admin.tls)`;
+      const warning = `admin server accepts plain HTTP on ${listenHost}, so credentials and data are not encrypted (admin.forceHttps, option admin.tls)`;
       if (isExposed) host.logger('warn', warning, { server: host.node.id });
       return http.open(host);
     },
