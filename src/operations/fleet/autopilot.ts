@@ -30,8 +30,8 @@ const PERIOD = 100;
 const CONFIRM_PERIOD = 10;
 /** The delay after a reconfiguration has failed, in ms. */
 const RETRY_DELAY = 200;
-/** How long one domain can have a majority without a warning, in ms. A deployment causes that for some seconds. */
-const SPREAD_TIME = 30_000;
+/** How long one domain can have a majority without a warning, in ms. The restart of an instance can cause that. */
+const SPREAD_TIME = 60_000;
 /** The largest fleet that is supported (docs/operations/fleet.md#run-many-instances). */
 const LARGEST_FLEET = 200;
 

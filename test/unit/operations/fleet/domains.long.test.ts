@@ -36,13 +36,13 @@ test.each(THREAD_FIRST)('a machine that returns gets its vote back, once (thread
   using rig = await startOn([1, 1, 2, 2, 3, 3], thread);
   const lost = on(rig, (rig.leader!.placement % 3) + 1);
   for (const instance of lost) rig.crash(instance, 'power');
-  await within(rig, 45_000, () => warnings(rig).length > 0);
+  await within(rig, 75_000, () => warnings(rig).length > 0);
   expect(rig.leader!.node!.metrics()).toMatchObject({ failuresTolerated: 1, majorityInOneDomain: 1 });
   const { epoch } = rig.leader!.node!;
   for (const instance of lost) rig.boot(instance);
   await rig.settle(15_000);
   const changes = rig.proposals.length;
-  await rig.kernel.sleep(40_000);
+  await rig.kernel.sleep(70_000);
   expect([machinesOfVotes(rig), metrics(rig), warnings(rig).length]).toEqual(['123', [0], 1]);
   expect([rig.proposals.length, rig.leader!.node!.epoch]).toEqual([changes, epoch]);
 });
@@ -59,7 +59,7 @@ test('a voter is replaced from its own machine', async () => {
 
 test('a fleet on one machine has the metric, but no warning', async () => {
   using rig = await startOn([1, 1, 1, 1]);
-  await rig.kernel.sleep(40_000);
+  await rig.kernel.sleep(70_000);
   expect([metrics(rig), warnings(rig), rig.proposals]).toEqual([[1], [], []]);
 });
 
