@@ -34,7 +34,10 @@ const hold =
   };
 const failed = (error) => isStopping || console.log(`FAULT: ${error}`);
 new Lock(node.session, '/locks/held').run(hold('the lock', 1e6)).catch(failed);
-new Schedule(node.session, '/jobs/long', { every: 1000 }).run(hold('the job', 60_000)).catch(failed);
+// The job of the first version outlasts a shutdown, and those of the later ones finish within it.
+new Schedule(node.session, '/jobs/long', { every: 1000 })
+  .run(hold('the job', version === 1 ? 60_000 : 3000))
+  .catch(failed);
 queue
   .work(
     async ({ value: { id }, signal }) => {
