@@ -124,7 +124,8 @@ test.runIf(has('chromium'))('one gesture concerns one job, and the page names it
   await page.mouse.up();
 
   await queue.discard('c');
-  await button('Dead letters', 'Discard').click();
+  // This button can be where Retry was a moment ago, so a click on it could count as part of that double click.
+  await button('Dead letters', 'Discard').press('Enter');
   await button('Dead letters', 'Discard for good').press('Enter');
   await says('The discard of c failed. The dead letter no longer exists.');
   expect(posts).toEqual(['discard', 'retry', 'discard']);
