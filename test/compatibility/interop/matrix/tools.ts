@@ -63,9 +63,9 @@ export const oursDriver: DriverKind = { name: 'ours', build: () => {}, start: ()
 /**
  * The version that the matrix was made with; it is compiled as it is installed, so it is no dependency of this package.
  */
-const NODE_ZOOKEEPER = { name: 'zookeeper', version: '7.3.0' };
+const NODE_ZOOKEEPER = { name: 'zookeeper', version: '7.4.2' };
 /** Outlives the run, but no `npm ci`. */
-const NODE_ZOOKEEPER_DIR = source('../../../../../node_modules/.cache/zab-ensemble/zookeeper-7.3.0');
+const NODE_ZOOKEEPER_DIR = source('../../../../../node_modules/.cache/zab-ensemble/zookeeper-7.4.2');
 
 const SLOW_AUTH = 'the library sends an identity with its next ping, seconds later';
 
