@@ -1,6 +1,6 @@
 /** The connection of a client that authenticates: a client of the client port, or an in-process session. */
 export interface ConnectedClient {
-  /** The IP address, without the port. */
+  /** The IP address, without the port. For an HTTP request that a proxy has forwarded, `proxy-` precedes it. */
   readonly address: string;
   /** Whether the connection uses TLS. */
   readonly isSecure?: boolean;
