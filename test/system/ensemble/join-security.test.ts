@@ -184,13 +184,13 @@ test.each<[string, member: Security, joiner: Security, cause: RegExp]>([
 ])('with %s it keeps trying, and warns without a logger', async (_, member, joiner, cause) => {
   const options = await found(member);
   const ending = new AbortController();
-  const printed = printedLines(() => printed.at(-1)!.includes('no member of the ensemble') && ending.abort());
+  printedLines((line) => line.includes('no member of the ensemble') && ending.abort(line));
   await expect(
     within('it warns', createEnsembleNode({ ...options, ...joiner, signal: ending.signal })),
   ).rejects.toMatchObject({
     code: 'ABORTED',
   });
-  expect(printed.filter((line) => line.includes('no member of the ensemble'))).toEqual([expect.stringMatching(cause)]);
+  expect(ending.signal.reason).toMatch(cause);
 });
 
 test('a rejection is logged although the member was unreachable before', async () => {

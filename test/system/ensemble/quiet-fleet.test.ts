@@ -3,20 +3,17 @@ import { expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, type Logger } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { SLOW_MACHINE } from '../../support/slow-machine.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /* test/simulation/scenarios/warnings.long.test.ts has further deployments, but no real TLS handshakes. */
-
-/** A busy machine can stall a process or its disk, which is worth a warning. */
-const ABOUT_THE_MACHINE = /event loop was blocked|fsyncWarningThreshold|is waiting to start/;
 
 test('a fleet on real sockets warns of a failure, but not of its deployments', async () => {
   const root = temporaryDirectory('quiet-fleet');
   const discover = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`);
   const warnings: string[] = [];
   const logger: Logger = (level, text, fields) => {
-    if ((level === 'warn' || level === 'error') && !ABOUT_THE_MACHINE.test(text))
-      warnings.push(`${text} ${fields?.reason}`);
+    if ((level === 'warn' || level === 'error') && !SLOW_MACHINE.test(text)) warnings.push(`${text} ${fields?.reason}`);
   };
   const secret = '9f8a7c6b5d4e3f2a1b0c9d8e7f6a5b4c';
   const start = (disk: string): Promise<EnsembleNode> =>
