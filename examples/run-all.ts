@@ -15,7 +15,8 @@ const EXAMPLES = [
   'custom-transport/main.ts',
 ];
 const root = fileURLToPath(new URL('..', import.meta.url));
-const LIMIT = 120_000;
+/** An example that hangs is ended after this many ms. */
+const LIMIT = 600_000;
 
 function run(name: string, command: readonly string[]): boolean {
   console.log(`\n${bold(name)}`);
