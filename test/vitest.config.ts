@@ -30,9 +30,10 @@ export default defineConfig({
   test: {
     // By default a machine with two cores gets one worker. Many tests wait in real time, so it takes three.
     maxWorkers: Math.max(3, availableParallelism() - 1),
-    // Generous, for busy machines. Most waits have a shorter timeout with a description (test/support/waiting.ts).
-    testTimeout: 150_000,
-    hookTimeout: 150_000,
+    // These limits only end a test that hangs, because a busy machine takes several times as long as an idle one. Most
+    // waits have a shorter timeout with a description (test/support/waiting.ts).
+    testTimeout: 600_000,
+    hookTimeout: 600_000,
     // Only the tests of the examples use `expect.poll`, because they ship without test/support.
     expect: { poll: { timeout: 60_000 } },
     // Otherwise the start of a test would erase the calls that a concurrent test has recorded.
@@ -47,9 +48,8 @@ export default defineConfig({
       { extends: true, test: { name: 'long', include: filesOf('long'), ...SHARED, execArgv: [LARGE_NURSERY] } },
       { extends: true, test: { name: 'isolated', include: filesOf('isolated'), execArgv: [CHEAP_COMPILER] } },
       { extends: true, test: { name: 'package', include: filesOf('package'), execArgv: [CHEAP_COMPILER] } },
-      // The first build pulls an image.
-      { extends: true, test: { name: 'compose', include: filesOf('compose'), testTimeout: 600_000 } },
-      { extends: true, test: { name: 's3', include: filesOf('s3'), testTimeout: 300_000, env: NO_AWS } },
+      { extends: true, test: { name: 'compose', include: filesOf('compose') } },
+      { extends: true, test: { name: 's3', include: filesOf('s3'), env: NO_AWS } },
     ],
   },
 });

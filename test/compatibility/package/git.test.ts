@@ -1,13 +1,11 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { IS_THOROUGH } from '../../support/thorough.ts';
 import { install, root, run, runFirstExample } from './project.ts';
 
 /* A git URL in place of a version: npm clones the repository, installs what the build needs, builds and packs. */
-
-vi.setConfig({ testTimeout: 600_000 });
 
 const folder = temporaryDirectory('package');
 

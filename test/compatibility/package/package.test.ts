@@ -1,7 +1,7 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { transformSync } from 'esbuild';
-import { beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { seedCount } from '../../support/thorough.ts';
@@ -11,9 +11,6 @@ import { install, root, run, runFirstExample } from './project.ts';
  * What a user gets: the packed tarball, installed by npm in an empty project. `npm run pack:check` first builds the
  * code and the API reference.
  */
-
-// Type checkers and packers take their time on a small machine.
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
 const project = temporaryDirectory('package');
 let packed: { filename: string; size: number; unpackedSize: number };
@@ -336,7 +333,7 @@ test('the tests in the guides run under Vitest as they are printed, as TypeScrip
   const report = join(project, 'report.json');
   run(project, process.execPath, vitest, 'run', '--root', project, ...args, `--outputFile=${report}`);
   expect(countsOf(readFileSync(report, 'utf8'))).toEqual([0, blocks.length]);
-}, 400_000);
+});
 
 /** The first test of the testing guide, with the import that the guide prescribes for another runner. */
 function firstTest(runnerImport: string): string {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { compilerHosts } from '../../support/compiler-host.ts';
 import { blocksOf } from '../../system/manual/project.ts';
 import { root } from './project.ts';
@@ -10,8 +10,6 @@ import { root } from './project.ts';
  * What the compiler tells a user who has the strictest settings. All cases are modules of one program. They exist in
  * memory at the root of the package, so they import the build by the package's name.
  */
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const OPTIONS: ts.CompilerOptions = {
   strict: true,

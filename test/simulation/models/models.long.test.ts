@@ -28,7 +28,7 @@ async function verify(model: string, variant: string): Promise<string> {
   return (await run('./pan', '-m100000', '-w21')).stdout;
 }
 
-describe.each(Object.entries(MODELS))('the %s model', { timeout: 120_000 }, (model, { correct, broken }) => {
+describe.each(Object.entries(MODELS))('the %s model', (model, { correct, broken }) => {
   test.runIf(has('spin', 'gcc')).each(correct)('holds in every state with %s', async (variant) => {
     const report = await verify(model, variant);
     expect(report).toContain('errors: 0');

@@ -20,7 +20,7 @@ test('a case fails if its fault was never injected', async () => {
   expect((await runCase(parseCase('reconfiguration:1:kill@9999'))).failure?.message).toMatch(/has only \d+ steps/);
 });
 
-test('single faults expose a server that skips a membership', { timeout: 600_000 }, async () => {
+test('single faults expose a server that skips a membership', async () => {
   const storedLate = {
     file: 'src/server/replica/replica.ts',
     find: 'this.#ensemble.version !== version',

@@ -12,8 +12,6 @@ import { ServerProcess } from '../../unit/cli/server-process.ts';
 
 /* A write that really blocks a thread. The protocol's side is in test/simulation/scenarios/hung-disk.long.test.ts. */
 
-vi.setConfig({ testTimeout: 120_000 });
-
 const HANGING_WRITES = new URL('./hanging-writes.mjs', import.meta.url);
 const POLL = { timeout: 60_000 };
 

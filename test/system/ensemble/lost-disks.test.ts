@@ -19,7 +19,6 @@ import { eventually } from '../../support/waiting.ts';
 
 /* A fleet on real sockets and disks that loses two disks, and gets empty instances in their place. */
 
-const LIMIT = { timeout: 120_000 };
 const stops: (() => Promise<void>)[] = [];
 afterEach(() => Promise.all(stops.splice(0).map((stop) => stop())));
 
@@ -84,7 +83,7 @@ async function force(dataDir: string): Promise<string> {
 
 const withBackups = (root: string) => ({ backups: { to: join(root, 'store'), every: 1000, restore: true } });
 
-test('the loss of the last disk leads to a restore, also with a thread and a dataLogDir', LIMIT, async () => {
+test('the loss of the last disk leads to a restore, also with a thread and a dataLogDir', async () => {
   const { start, empty, lines } = await fleetWithOneDisk((root, name) => ({
     ...withBackups(root),
     thread: name === 'new1',
@@ -94,7 +93,7 @@ test('the loss of the last disk leads to a restore, also with a thread and a dat
   expect(lines.filter((line) => line.includes('two ensembles'))).toEqual([]);
 });
 
-test('restarted instances wait with ensembleId, and restore without it', LIMIT, async () => {
+test('restarted instances wait with ensembleId, and restore without it', async () => {
   const { start, empty, lines, ensembleId } = await fleetWithOneDisk(withBackups);
   await Promise.all(empty.map(({ stop }) => stop()));
   const pinned = [0, 1, 2].map((slot) => start(slot, `new${slot}`, { ensembleId }));
@@ -103,13 +102,13 @@ test('restarted instances wait with ensembleId, and restore without it', LIMIT, 
   await expectData([0, 1, 2].map((slot) => start(slot, `new${slot}`)));
 });
 
-test('the empty instances take the data that an operator has restored', LIMIT, async () => {
+test('the empty instances take the data that an operator has restored', async () => {
   const { root, start, survivor, empty } = await fleetWithOneDisk();
   await restore(survivor.dataDir, join(root, 'seed'), { fs: nodeFileSystem(), clock: systemClock() });
   await expectData([start(0, 'seed'), ...empty]);
 });
 
-test.for([true, false])('a restored directory warns only of a later backup (later: %s)', LIMIT, async (isLater) => {
+test.for([true, false])('a restored directory warns only of a later backup (later: %s)', async (isLater) => {
   const { root, start, empty, lines } = await fleetWithOneDisk(withBackups);
   await Promise.all(empty.map(({ stop }) => stop()));
   const store = join(root, 'store');
@@ -122,27 +121,23 @@ test.for([true, false])('a restored directory warns only of a later backup (late
   expect(warnings).toEqual(isLater ? [expect.stringContaining(later)] : []);
 });
 
-test('empty instances that were left running join a forced survivor', LIMIT, async () => {
+test('empty instances that were left running join a forced survivor', async () => {
   const { start, survivor, empty } = await fleetWithOneDisk();
   await force(survivor.dataDir);
   await expectData([start(0, 'old0'), ...empty]);
 });
 
-test(
-  'the steps for a lost majority lead to one ensemble if discovery lists only running instances',
-  LIMIT,
-  async () => {
-    const { start, survivor, empty } = await fleetWithOneDisk();
-    await Promise.all(empty.map(({ stop }) => stop()));
-    expect(await force(survivor.dataDir)).toContain('Start empty instances only when this one runs');
-    const [own, ...ports] = await freePortRanges(4, 3);
-    const listed: string[] = [];
-    const at = (port: number) => {
-      listed.push(`127.0.0.1:${port}`);
-      return { port, secret: 's', discover: () => listed };
-    };
-    const first = start(0, 'old0', at(own));
-    await first.started;
-    await expectData([first, ...ports.map((port) => start(0, `fresh${port}`, at(port)))]);
-  },
-);
+test('the steps for a lost majority lead to one ensemble if discovery lists only running instances', async () => {
+  const { start, survivor, empty } = await fleetWithOneDisk();
+  await Promise.all(empty.map(({ stop }) => stop()));
+  expect(await force(survivor.dataDir)).toContain('Start empty instances only when this one runs');
+  const [own, ...ports] = await freePortRanges(4, 3);
+  const listed: string[] = [];
+  const at = (port: number) => {
+    listed.push(`127.0.0.1:${port}`);
+    return { port, secret: 's', discover: () => listed };
+  };
+  const first = start(0, 'old0', at(own));
+  await first.started;
+  await expectData([first, ...ports.map((port) => start(0, `fresh${port}`, at(port)))]);
+});

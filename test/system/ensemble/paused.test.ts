@@ -46,7 +46,6 @@ async function progress(of: readonly number[], count: number): Promise<void> {
 
 test.each(some(['leader'], ['follower']))(
   'a %s that is paused past syncLimit rejoins without data loss',
-  { timeout: 150_000 },
   async (role) => {
     const { leaderId, epoch } = await child(1).call('status', undefined);
     const paused = role === 'leader' ? (leaderId as number) : (ids.find((id) => id !== leaderId) as number);

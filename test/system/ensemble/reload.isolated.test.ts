@@ -56,4 +56,4 @@ test('a cluster worker takes over from its predecessor, which exits by itself, a
   expect(writes.map(({ length }) => length > 0)).toEqual([true, true]);
   expect(writes.flat().filter((path) => first.tree.exists(path) === undefined)).toEqual([]);
   expect(first.tree.getChildren('/job/leader') ?? []).toEqual([]);
-}, 120_000);
+});

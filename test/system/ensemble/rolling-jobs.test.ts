@@ -71,4 +71,4 @@ test('jobs with a lock and one attempt are each sent once through rolling restar
   await eventually('the queue is empty', async () => (await queue.counts()).entries === 0);
   expect(await queue.counts()).toMatchObject({ setAside: 0 });
   expect(receiver.received.sort((a, b) => a - b)).toEqual(Array.from({ length: count }, (_, i) => i));
-}, 400_000);
+});

@@ -214,4 +214,4 @@ test('no output contains a secret', async () => {
   tell({ deep: [Buffer.from(secrets.get('peer')!).toString('base64')] });
   expect(leaks()).toEqual(['peer']);
   vi.restoreAllMocks();
-}, 120_000);
+});

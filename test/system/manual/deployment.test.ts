@@ -16,7 +16,6 @@ beforeAll(() => runner.build());
 
 test.runIf(HAS_TOOLS && findNginx()).for(some([false], [true]))(
   'rolling deployments of the shop behind nginx fail no request and lose no job (thread: %s)',
-  { timeout: 400_000 },
   async (thread) => {
     const project = await Project.of(runner.directory(), ['docs/getting-started/service.md']);
     copyFileSync(new URL('deployed.mjs', import.meta.url), join(project.directory, 'deployed.mjs'));

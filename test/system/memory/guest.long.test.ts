@@ -10,7 +10,6 @@ import type { Commands } from './instance.ts';
 /* A single server beside a busy application. The container's limit is only reported, so that no root is needed. */
 
 const program = fileURLToPath(await bundle(new URL('instance.ts', import.meta.url)));
-const SLOW = { timeout: 120_000 };
 
 /** Sizes are in MiB. */
 function start(container: number, heapLimit: number, options: object = {}, flags: string[] = []) {
@@ -22,7 +21,7 @@ function start(container: number, heapLimit: number, options: object = {}, flags
 test.each([
   [{}, true],
   [{ manageGc: false }, false],
-])('with %j, uploads force no collection, and large writes do: %s', SLOW, async (options, collects) => {
+])('with %j, uploads force no collection, and large writes do: %s', async (options, collects) => {
   const instance = start(128, 128, { heap: 60, ...options });
   const port = await instance.call('serve');
   const [, outcomes] = await Promise.all([sendRequests(port, 'uploads', 200), instance.call('smallWrites', 50)]);
@@ -31,7 +30,7 @@ test.each([
   expect((await instance.call('collector')).forced > 0).toBe(collects);
 });
 
-test.each([true, false])('a flag of V8 is changed only under load (manageGc: %s)', SLOW, async (manageGc) => {
+test.each([true, false])('a flag of V8 is changed only under load (manageGc: %s)', async (manageGc) => {
   const instance = start(512, 2048, { manageGc });
   await sendRequests(await instance.call('serve'), 'reports', 200);
   const idle = await instance.call('collector');
@@ -44,7 +43,7 @@ test.each([true, false])('a flag of V8 is changed only under load (manageGc: %s)
   await eventually('the default', async () => (await flags()).at(-1) === '--semi-space-growth-factor=2');
 });
 
-test("the application's heap refuses no small write", SLOW, async () => {
+test("the application's heap refuses no small write", async () => {
   // V8 chooses these sizes in such a container.
   const instance = start(512, 256, { heap: 217 }, ['--max-semi-space-size=1', '--expose-gc']);
   // The budget learns of the heap from a full collection.

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { parseZxidHex } from '../../../src/base/model/zxid.ts';
 import {
@@ -19,8 +19,6 @@ import { eventually, passes } from '../../support/waiting.ts';
 import { decodedLogs, unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { run } from './in-process.ts';
 import { run as runProcess, ServerProcess } from './server-process.ts';
-
-vi.setConfig({ testTimeout: 240_000 });
 
 const folder = temporaryDirectory('backup');
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { chmod, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { Op } from '../../../src/base/model/codes.ts';
 import { OPEN_ACL } from '../../../src/index.ts';
@@ -12,8 +12,6 @@ import { temporaryDirectory } from '../../support/directories.ts';
 import { run, runUnprivileged, ServerProcess } from './server-process.ts';
 
 /* The command in processes of its own: from files, over TCP, with signals. */
-
-vi.setConfig({ testTimeout: 120_000 });
 
 let folder: string;
 beforeEach(() => {

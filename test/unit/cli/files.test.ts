@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { decodedLogs, decodedSnapshots, unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { snappyStream } from '../io/storage/snappy.ts';
@@ -9,8 +9,6 @@ import { run } from './in-process.ts';
 import { run as runProcess } from './server-process.ts';
 
 /* `history` and `show` on directories that Apache ZooKeeper has left behind. */
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const folder = temporaryDirectory('files');
 const NAME = 'standalone-default';

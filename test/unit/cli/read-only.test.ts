@@ -11,7 +11,7 @@ const stateOf = (root: string): string[] =>
     (name) => `${name} ${statSync(join(root, name), { bigint: true }).ctimeNs}`,
   );
 
-test('read-only commands do not repair, move or create files as a startup would', { timeout: 240_000 }, async () => {
+test('read-only commands do not repair, move or create files as a startup would', async () => {
   const at = scratch();
   await createEach({ dataDir: at('data') }, '/a');
   const [log] = logsOf(at('data'));

@@ -42,20 +42,16 @@ async function run(command: string): Promise<string> {
   return child.output;
 }
 
-test.runIf(has('bash', 'openssl'))(
-  'certificates, three servers and a client',
-  async () => {
-    const [clients, quorum, election] = await freeTens(3);
-    const tens = { 228: clients, 288: quorum, 388: election };
-    // In one pass: a free port may contain the digits of another port of the page.
-    const [certificates, serve, connect] = commands.map((command) =>
-      command.replace(/228|288|388/g, (digits) => tens[digits]),
-    );
-    expect(commands).toHaveLength(3);
-    await run(certificates);
-    await start(`${serve}\nwait`).says(/serving: leading/, 'output', 120_000);
-    // npm may print warnings before it.
-    expect(await run(connect)).toMatch(/^\[zookeeper\]$/m);
-  },
-  240_000,
-);
+test.runIf(has('bash', 'openssl'))('certificates, three servers and a client', async () => {
+  const [clients, quorum, election] = await freeTens(3);
+  const tens = { 228: clients, 288: quorum, 388: election };
+  // In one pass: a free port may contain the digits of another port of the page.
+  const [certificates, serve, connect] = commands.map((command) =>
+    command.replace(/228|288|388/g, (digits) => tens[digits]),
+  );
+  expect(commands).toHaveLength(3);
+  await run(certificates);
+  await start(`${serve}\nwait`).says(/serving: leading/, 'output', 120_000);
+  // npm may print warnings before it.
+  expect(await run(connect)).toMatch(/^\[zookeeper\]$/m);
+});

@@ -45,4 +45,4 @@ test('the shell connects over TLS, with files of each kind', async () => {
   } finally {
     await secure.stop();
   }
-}, 120_000);
+});

@@ -19,8 +19,6 @@ import { startServer, stopServers } from '../operations/admin/http.ts';
 import { ServerProcess } from './server-process.ts';
 import { Capture, StallingProxy, shell, TerminalShell } from './shell-rig.ts';
 
-vi.setConfig({ testTimeout: 120_000 });
-
 const BINARY = Buffer.from([0xff, 0, 0x0a, 0xc3, 0x28, 0x0d]);
 
 let session: Session;

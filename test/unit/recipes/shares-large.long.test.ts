@@ -47,7 +47,7 @@ function worker(session: Session, id: string, items: readonly string[]) {
 describe('a partitioner with a long list', () => {
   beforeEach(() => begin(1));
 
-  it('shares 30,000 items with a bounded number of znodes and transactions', { timeout: 120_000 }, async () => {
+  it('shares 30,000 items with a bounded number of znodes and transactions', async () => {
     const [items, session] = [list(30_000), await sim.openSession(1)];
     const first = worker(session, 'first', items);
     await sim.until(() => held.size === items.length);
@@ -58,7 +58,7 @@ describe('a partitioner with a long list', () => {
     expect(sim.node(1).tree.lastZxid.low).toBeLessThan(20_000);
   });
 
-  it('takes turns with processes that lock single items', { timeout: 120_000 }, async () => {
+  it('takes turns with processes that lock single items', async () => {
     const start = async (id: string, items: readonly string[]) => worker(await sim.openSession(1), id, items);
     const candidates = (count: number) =>
       sim.until(() => sim.node(1).tree.getChildren('/shards/planner')?.length === count);
@@ -104,7 +104,7 @@ describe('a partitioner with a long list', () => {
 });
 
 describe.each(['in process', 'over the wire'])('without a quorum, %s', (where) => {
-  it('partitioners, a schedule and a followed value end on request', { timeout: 120_000 }, async () => {
+  it('partitioners, a schedule and a followed value end on request', async () => {
     await begin(3);
     const session = await (where === 'in process' ? sim.openSession(1) : sim.client().connect());
     const leaving = new AbortController();

@@ -19,7 +19,7 @@ test.for(
     ],
     [['stale read', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s]],
   ),
-)('the default faults find a %s, and the report explains it', { timeout: 300_000 }, async ([bug, story]) => {
+)('the default faults find a %s, and the report explains it', async ([bug, story]) => {
   const lines: string[] = [];
   const output = { shrinkRuns: 0, player: false, print: (line: string) => lines.push(line) } as const;
   await expect(explore({ ...GUIDE, ...output, scenario: shopWith(bug) })).rejects.toThrow(ExplorationFailed);
@@ -28,7 +28,7 @@ test.for(
   expect(lines.length).toBeLessThanOrEqual(25);
 });
 
-test('the corrected service passes', { timeout: 600_000 }, async () => {
+test('the corrected service passes', async () => {
   await explore({
     ...GUIDE,
     seeds: seedCount(1, 5),
@@ -39,30 +39,26 @@ test('the corrected service passes', { timeout: 600_000 }, async () => {
   });
 });
 
-describe.each(some([['until 30 are done', 30]], [['for the whole run', undefined]]))(
-  'transfers %s',
-  { timeout: 600_000 },
-  (_, count) => {
-    test.for(
-      some(
-        [
-          ['two writes', /has 1 entries/],
-          ['timeout taken for not done', /is not-done and has 2 entries/],
-        ],
-        [['timeout taken for done', /is done and has 0 entries/]],
-      ),
-    )('fail with %s', async ([bug, message]) => {
-      await expect(explore({ ...GUIDE, ...QUIET, scenario: transfersWith(bug, count) })).rejects.toThrow(message);
-    });
+describe.each(some([['until 30 are done', 30]], [['for the whole run', undefined]]))('transfers %s', (_, count) => {
+  test.for(
+    some(
+      [
+        ['two writes', /has 1 entries/],
+        ['timeout taken for not done', /is not-done and has 2 entries/],
+      ],
+      [['timeout taken for done', /is done and has 0 entries/]],
+    ),
+  )('fail with %s', async ([bug, message]) => {
+    await expect(explore({ ...GUIDE, ...QUIET, scenario: transfersWith(bug, count) })).rejects.toThrow(message);
+  });
 
-    test('pass without a bug', async () => {
-      const seeds = seedCount(1, 2);
-      expect((await explore({ ...GUIDE, seeds, scenario: transfersWith(undefined, count) })).runs).toBe(seeds);
-    });
-  },
-);
+  test('pass without a bug', async () => {
+    const seeds = seedCount(1, 2);
+    expect((await explore({ ...GUIDE, seeds, scenario: transfersWith(undefined, count) })).runs).toBe(seeds);
+  });
+});
 
-describe('a holder that checks its signal, works and writes a checkpoint', { timeout: 600_000 }, () => {
+describe('a holder that checks its signal, works and writes a checkpoint', () => {
   test('fails without a fence', async () => {
     await expect(explore({ ...GUIDE, ...QUIET, scenario: consumer(false) })).rejects.toThrow('was committed twice');
   });
@@ -73,7 +69,7 @@ describe('a holder that checks its signal, works and writes a checkpoint', { tim
   });
 });
 
-test('the default faults find a deduplication window that an outage outlasts', { timeout: 600_000 }, async () => {
+test('the default faults find a deduplication window that an outage outlasts', async () => {
   const pay = (tx, id, { time }) => {
     if (!(tx.exists(`/${id}`)?.mtime > time - 60_000)) tx.set(`/${id}`, 'paid');
     return { result: tx.exists(`/${id}`).version };

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, test } from 'vitest';
 import { explore, type RunOptions } from 'zab-ensemble/testing';
 import { runSeed } from '../../../src/testing/explore/run.ts';
 import { playerPage } from '../../../src/testing/player/page.ts';
@@ -10,8 +10,6 @@ import type { RecordedLine, Recording } from '../../../src/testing/player/record
 import { openBrowser } from '../../support/browser.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 /** Fails when server 2 notices that it is cut off. */
 const cutOff: RunOptions = {

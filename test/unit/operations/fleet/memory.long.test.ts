@@ -64,7 +64,7 @@ test.each(
       { thread: true, into: 'map', value: 'objects' },
     ],
   ),
-)('a producer without a consumer kills no instance: %j', { timeout: 180_000 }, async ({ thread, into, value }) => {
+)('a producer without a consumer kills no instance: %j', async ({ thread, into, value }) => {
   const { start } = await fleetOf(3, { thread });
   const instances = [0, 1, 2].map((i) => start(i, 64));
   await statusOf(instances);
@@ -82,7 +82,7 @@ test.each(
   await statusOf(instances);
 });
 
-test('the smallest voter sets the budget of the fleet', { timeout: 180_000 }, async () => {
+test('the smallest voter sets the budget of the fleet', async () => {
   const { start } = await fleetOf(3);
   const instances = [0, 1, 2].map((i) => start(i, 512));
   const budgets = async () => (await statusOf(instances)).map(({ memoryBudget }) => memoryBudget);
@@ -95,44 +95,35 @@ test('the smallest voter sets the budget of the fleet', { timeout: 180_000 }, as
   await statusOf(instances);
 });
 
-test.each(['stop', 'kill'] as const)(
-  'after a deletion and a %s, a start needs little memory',
-  { timeout: 180_000 },
-  async (end) => {
-    const { root, start } = await fleetOf(1);
-    const snapshots = () =>
-      readdirSync(root, { recursive: true }).filter((name) => /snapshot\.[\da-f]+$/.test(`${name}`));
-    const first = start(0, 1024);
-    await first.call('status');
-    const before = snapshots().length;
-    await first.call('bulge', 100);
-    if (end === 'kill') await eventually('a snapshot', () => snapshots().length > before, { interval: 25 });
-    await first[end]();
-    expect(snapshots()).toHaveLength(before + 1);
-    expect((await start(0, 64).call('status')).memoryBudgetUsed).toBeLessThan(10_000);
-  },
-);
+test.each(['stop', 'kill'] as const)('after a deletion and a %s, a start needs little memory', async (end) => {
+  const { root, start } = await fleetOf(1);
+  const snapshots = () =>
+    readdirSync(root, { recursive: true }).filter((name) => /snapshot\.[\da-f]+$/.test(`${name}`));
+  const first = start(0, 1024);
+  await first.call('status');
+  const before = snapshots().length;
+  await first.call('bulge', 100);
+  if (end === 'kill') await eventually('a snapshot', () => snapshots().length > before, { interval: 25 });
+  await first[end]();
+  expect(snapshots()).toHaveLength(before + 1);
+  expect((await start(0, 64).call('status')).memoryBudgetUsed).toBeLessThan(10_000);
+});
 
-test.each(some(['session'], ['node']))(
-  'a map that does not fit is refused at open: %s',
-  { timeout: 180_000 },
-  async (through) => {
-    const instance = (await fleetOf(1, { memoryBudget: 20e6 })).start(0, 64);
-    await expect(instance.call('openLate', 900, through)).rejects.toThrow(
-      /QUOTA_EXCEEDED \/late: the map was not opened/,
-    );
-    // The refused map has released its memory.
-    expect(await instance.call('openLate', 200, through)).toBe(200);
-  },
-);
+test.each(some(['session'], ['node']))('a map that does not fit is refused at open: %s', async (through) => {
+  const instance = (await fleetOf(1, { memoryBudget: 20e6 })).start(0, 64);
+  await expect(instance.call('openLate', 900, through)).rejects.toThrow(
+    /QUOTA_EXCEEDED \/late: the map was not opened/,
+  );
+  // The refused map has released its memory.
+  expect(await instance.call('openLate', 200, through)).toBe(200);
+});
 
-test('a backlog of tiny jobs leaves the heap that its consumer will need', { timeout: 180_000 }, async () => {
+test('a backlog of tiny jobs leaves the heap that its consumer will need', async () => {
   expect(await (await fleetOf(1)).start(0, 128).call('takeFromTinyJobs')).toBeGreaterThan(100_000);
 });
 
 test.each(some([true], [false]))(
   'results that are costly to decode kill no instance (tx.done: %s)',
-  { timeout: 180_000 },
   async (isAtomic) => {
     const { start } = await fleetOf(1);
     const first = start(0, 96);

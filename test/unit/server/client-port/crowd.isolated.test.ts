@@ -61,7 +61,7 @@ describe('many clients', () => {
     // What 5,000 sessions leave behind: nothing. They take 20 MB or so.
     expect(Math.min(sizes[1], sizes[2]) - sizes[0]).toBeLessThan(3e6);
     expect(metric('clientBytesToSend')).toBe(0);
-  }, 240_000);
+  });
 });
 
 /**

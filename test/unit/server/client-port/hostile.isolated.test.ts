@@ -75,7 +75,6 @@ test.each(some<Role>(['follower'], ['leader']))(
     expect(cases.length).toBeGreaterThan(3000);
     expect(await wrong(foeAt(serverOf(role)), sample(cases, 3))).toEqual([]);
   },
-  300_000,
 );
 
 at(
