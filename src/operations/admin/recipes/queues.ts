@@ -34,8 +34,7 @@ export async function queueSummaryAt(path: string, reader: Reader): Promise<Queu
       if (due > now) return void delayed++;
       waiting++;
       const since = due || ctime;
-      if (oldest === undefined || since < oldest.since || (since === oldest.since && name < oldest.name))
-        oldest = { parent, name, since };
+      if (oldest === undefined || byAge(dated(name, since), oldest) < 0) oldest = { parent, name, since };
     });
   const found = oldest && { path: childPath(oldest.parent, oldest.name), since: oldest.since };
   return {

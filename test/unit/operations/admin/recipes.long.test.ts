@@ -122,6 +122,22 @@ describe('a queue', () => {
     );
   });
 
+  test('takes the first of the same millisecond as its oldest element, whatever its priority', async () => {
+    const { node, recipe } = await start();
+    const queue = new Queue(node.session, '/ties', { codec: text });
+    await queue.put('taken');
+    await queue.take();
+    await node.session.multi(
+      [200, 100, 300].map((priority) => ({
+        type: 'create',
+        path: `/ties/entries/entry-${priority}-`,
+        data: `${priority}`,
+        mode: 'persistentSequential',
+      })),
+    );
+    expect(await recipe('queue', '/ties')).toMatchObject({ waiting: 3, oldestElement: { data: { text: '200' } } });
+  });
+
   test('counts elements that are due, although no consumer has moved them', async () => {
     const { node, list } = await start();
     await new Queue(node.session, '/later', { codec: text }).put('soon', { delay: 1 });
