@@ -1,6 +1,6 @@
 import type { LockView, RecipeList } from '../recipes/views.ts';
 import { fetchApi, requestChange } from './api.ts';
-import { fill, h, soft } from './dom.ts';
+import { fill, h, note, soft } from './dom.ts';
 import { clock, count } from './format.ts';
 import { linkToRecipe } from './links.ts';
 import type { ChangeLetter } from './queue.ts';
@@ -37,7 +37,7 @@ export async function showApplication(
     'aria-label': placeholder,
     value: query.get(parameter) ?? '',
   });
-  const cards = h('div', { class: 'stack' });
+  const cards = h('div', { class: 'stack' }, note('loading …'));
   let keepsLetters = false;
   const { load, reload, controls } = refresher(signal, async (loading) => {
     const isPartial = keepsLetters;
@@ -54,7 +54,6 @@ export async function showApplication(
     keepsLetters = keeps;
     reload();
   };
-  await load();
   let timer = 0;
   filter.addEventListener('input', () => {
     keepSearch(query, parameter, filter.value);
@@ -63,7 +62,9 @@ export async function showApplication(
   });
   const title = kind === '' ? h('h1', {}, 'Application') : h('h1', {}, soft(`${kind} `), path);
   const tools = h('div', { class: 'row tools' }, placeholder !== undefined && filter, ...controls);
+  // The previous view must not stay during the load, because it would take the user's input.
   fill(main, title, tools, cards);
+  await load();
 }
 
 /**

@@ -179,6 +179,20 @@ it('a map puts the exact key first, then its other cases, and shows blanks and t
   }
 });
 
+it('a search that is typed while a view loads applies to that view', async () => {
+  await Promise.all([mapWith('/previous', ['old']), mapWith('/next', ['found', 'other'])]);
+  await open('application/map/previous');
+  await shows('Keys (1)');
+  // The first request of the next view gets no response.
+  await page.route(/api\/recipe\?/, () => {}, { times: 1 });
+  await Promise.all([page.waitForRequest(/api\/recipe\?/), open('application/map/next')]);
+  await search('found');
+  await eventually(
+    'the match',
+    passes(async () => expect(await keys()).toEqual(['found'])),
+  );
+});
+
 it('a page can end at any key, even one that is deleted', async () => {
   const edge = `b\ud800\n${'語'.repeat(1020)}`;
   const map = await mapWith('/edge', [...KEYS.slice(0, 99), edge, 'c']);
