@@ -19,6 +19,9 @@ export interface QueueQuery {
   readonly mayChange: boolean;
 }
 
+/** Compares the ten digits that end the names. Parsing them would double the time of a scrape after large batches. */
+const isPutBefore = (name: string, other: string): boolean => name.slice(-10) < other.slice(-10);
+
 export async function queueSummaryAt(path: string, reader: Reader): Promise<QueueSummary> {
   const parents = parentsOf(path);
   const { now } = reader;
@@ -34,7 +37,8 @@ export async function queueSummaryAt(path: string, reader: Reader): Promise<Queu
       if (due > now) return void delayed++;
       waiting++;
       const since = due || ctime;
-      if (oldest === undefined || byAge(dated(name, since), oldest) < 0) oldest = { parent, name, since };
+      if (oldest === undefined || since < oldest.since || (since === oldest.since && isPutBefore(name, oldest.name)))
+        oldest = { parent, name, since };
     });
   const found = oldest && { path: childPath(oldest.parent, oldest.name), since: oldest.since };
   return {
