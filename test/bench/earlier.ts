@@ -10,8 +10,6 @@ import { spread } from './stats.ts';
  * run the library in a `Child`, or in a process with `buildOptions`.
  */
 
-const dataUrl = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
-
 /** Options of Node with which a process gets the build in `folder` as `zab-ensemble`. */
 function optionsFor(folder: string): string[] {
   const build = pathToFileURL(join(resolve(folder), 'dist', 'index.js'));
@@ -21,10 +19,12 @@ function optionsFor(folder: string): string[] {
     'zab-ensemble/recipes': new URL('recipes/index.js', build),
     'zab-ensemble/testing': new URL('testing/index.js', build),
   };
-  const hook = `const urls = ${JSON.stringify(urls)};
-    export const resolve = (name, context, next) =>
-      Object.hasOwn(urls, name) ? { url: urls[name], format: 'module', shortCircuit: true } : next(name, context);`;
-  return ['--import', dataUrl(`import { register } from 'node:module'; register(${JSON.stringify(dataUrl(hook))});`)];
+  const hook = `import { registerHooks } from 'node:module';
+    const urls = ${JSON.stringify(urls)};
+    const resolve = (name, context, next) =>
+      Object.hasOwn(urls, name) ? { url: urls[name], format: 'module', shortCircuit: true } : next(name, context);
+    registerHooks({ resolve });`;
+  return ['--import', `data:text/javascript,${encodeURIComponent(hook)}`];
 }
 
 /** The options with which a process without this one's loader gets the build whose turn it is. */
