@@ -1,10 +1,11 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
-import { int, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
+import { Counter, int, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
+import { YEARS } from './records.ts';
 import { type Expected, treeOf } from './release.ts';
 
 /** {@link packJobs} makes this file in the directory of a release. */
@@ -17,22 +18,27 @@ export interface ExpectedJobs {
   readonly tree: Expected['tree'];
 }
 
-export function hasRefusedSection(dataDir: string): boolean {
+function logHas(dataDir: string, pattern: RegExp): boolean {
   const folder = join(dataDir, 'version-2');
   return readdirSync(folder)
     .filter((name) => name.startsWith('log.'))
-    .some((name) => /zab-ensemble sections [\d,]+ refused /.test(readFileSync(join(folder, name), 'latin1')));
+    .some((name) => pattern.test(readFileSync(join(folder, name), 'latin1')));
 }
 
+export const hasRefusedSection = (dataDir: string): boolean => logHas(dataDir, /zab-ensemble sections [\d,]+ refused /);
+
+export const hasIncrement = (dataDir: string): boolean => logHas(dataDir, /zab-ensemble sections [\d,]* ?counted \d/);
+
 /**
- * Packs the directory `data` of a single server. Its log has transactions with refused sections. The job in `/jobs` has
- * failed once, and a shutdown has refunded its second attempt.
+ * Packs the directory `data` of a single server. Its log has transactions with refused sections, and increments that the
+ * leader has computed. The job in `/jobs` has failed once, and a shutdown has refunded its second attempt.
  */
 export async function packJobs(file: string): Promise<void> {
   const folder = temporaryDirectory('release');
   const dataDir = join(folder, 'data');
   await using node = await createEnsembleNode({ dataDir });
   const counts = await contend(node, dataDir);
+  await count(node);
   await interruptSecondAttempt(node);
   const expected: ExpectedJobs = { counts, tree: treeOf(node) };
   writeFileSync(join(folder, 'expected.json'), JSON.stringify(expected));
@@ -55,6 +61,21 @@ async function contend(node: EnsembleNode, dataDir: string): Promise<ExpectedJob
   await Promise.all(maps.map((map) => map.close()));
   await Promise.all(sessions.map((session) => session.close()));
   return counts;
+}
+
+/** Counts to 42 in `/counter` and in two keys of `/hits`, of which `window` has kept its first deadline. */
+async function count(node: EnsembleNode): Promise<void> {
+  const counter = new Counter(node.session, '/counter');
+  await using hits = await SharedMap.open(node, '/hits', { codec: int });
+  for (const [amount, ttl] of [
+    [50, YEARS],
+    [-8, 1],
+  ])
+    await Promise.all([
+      counter.add(amount),
+      hits.increment('total/ü', amount),
+      hits.increment('window', amount, { ttl, keepTtl: true }),
+    ]);
 }
 
 async function interruptSecondAttempt(node: EnsembleNode): Promise<void> {

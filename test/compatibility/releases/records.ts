@@ -3,7 +3,8 @@ import { int, Queue, Schedule, SharedMap, text } from '../../../src/recipes/inde
 
 /* What recipes store beside their values: the deadlines of a map, the ids of a queue and the history of a schedule. */
 
-const YEARS = 2 ** 39;
+/** No test outlasts this many ms. */
+export const YEARS = 2 ** 39;
 
 export const mapOf = (session: Session): Promise<SharedMap<number>> => SharedMap.open(session, '/map', { codec: int });
 export const queueOf = (session: Session): Queue<string> => new Queue(session, '/reminders', { codec: text });

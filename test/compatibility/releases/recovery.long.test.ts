@@ -43,6 +43,7 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
     const file = version === THIS_VERSION ? at(RECOVERY_FILE) : join(releases, version, RECOVERY_FILE);
     if (version === THIS_VERSION) await packRecovery(file, await freePortRanges(3, 3));
     runChildSync('tar', ['xzf', file, '-C', folder]);
+    // Release 0.5.0 wrote no label, so its backups made by hand differ from its automatic ones only in their names.
     if (version === '37cbb266') copyAsMadeByHand(at('backups'), at('by-hand'));
     expected = JSON.parse(readFileSync(at('expected.json'), 'utf8')) as ExpectedRecovery;
   });
@@ -96,9 +97,19 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
     const other = await waitReason((more) => instanceIn(at('other'), 0, ports, { backups, name: 'other', ...more }));
     expect(other).toContain('has backups of shop, but none of other');
   });
+
+  // The automatic backups of these releases had no label.
+  if (!['37cbb266', '8f3415c9', '2246a102'].includes(version))
+    it('has an automatic backup that shows whose it is under any name', async () => {
+      copyAsMadeByHand(at('backups'), at('renamed'));
+      const backups = { to: at('renamed'), restore: true, readOnly: true };
+      const ports = await freePortRanges(1, 3);
+      const other = await waitReason((more) => instanceIn(at('third'), 0, ports, { backups, name: 'other', ...more }));
+      expect(other).toContain('has backups of shop, but none of other');
+    });
 });
 
-/** Release 0.5.0 wrote no label, so its backups made by hand differ from its automatic ones only in their names. */
+/** Copies the newest backup of a store under the name of one that is made by hand. */
 function copyAsMadeByHand(store: string, to: string): void {
   const [newest] = backupsAmong(readdirSync(store));
   mkdirSync(to);

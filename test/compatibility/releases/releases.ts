@@ -4,4 +4,4 @@ import { fileURLToPath } from 'node:url';
 export const releases = fileURLToPath(new URL('.', import.meta.url));
 
 /** This version runs beside that release, and runs the programs of its tutorial. */
-export const PREVIOUS = { version: '0.7.0', commit: '2246a102' };
+export const PREVIOUS = { version: '0.8.0', commit: 'dbb94588' };
