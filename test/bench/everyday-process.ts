@@ -79,16 +79,14 @@ async function useFleet(options: FleetOptions): Promise<void> {
   await session.set('/locks', '');
   lockParents = () => node.tree.exists('/locks')!.numChildren;
   const update = (key: string): Promise<number> => counts.update(key, (count = 0) => count + 1);
-  // An earlier release, which `--against` can name, lacks the method.
-  const increment = 'increment' in counts ? (key: string) => counts.increment(key) : update;
   transactions = () => node.tree.lastZxid.low;
   operations = {
     get: () => found(values.get(keyBelow(KEYS))),
     znode: () => session.setData(`/znodes/${keyBelow(KEYS)}`, JSON.stringify(VALUE)),
     set: () => values.set(keyBelow(KEYS), VALUE),
     expiring: () => expiring.set(keyBelow(KEYS), VALUE, { ttl: TTL }),
-    hot: () => increment('hot'),
-    spread: () => increment(keyBelow(100)),
+    hot: () => counts.increment('hot'),
+    spread: () => counts.increment(keyBelow(100)),
     hotSwap: () => update('hot'),
     spreadSwap: () => update(keyBelow(100)),
     lock: () => new Lock(session, `/locks/${keyBelow(1e9)}`).run(() => {}),

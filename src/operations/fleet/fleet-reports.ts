@@ -1,7 +1,7 @@
 import { PING_PAYLOAD_LENGTH } from '../../io/wire/extension.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Decision, FleetHealth } from './fleet-health.ts';
-import { type DisplayFields, type ReportFields, withAllProblems } from './ping-fields.ts';
+import type { DisplayFields, ReportFields } from './ping-fields.ts';
 
 const KEPT_DECISIONS = 10;
 
@@ -48,8 +48,7 @@ export class FleetReports {
   }
 
   fromLeader({ inquiry, health, decisions = [] }: DisplayFields): void {
-    if (inquiry !== undefined && health !== undefined)
-      this.#answer = { inquiry, health: { ...health, instances: health.instances.map(withAllProblems) } };
+    if (inquiry !== undefined && health !== undefined) this.#answer = { inquiry, health };
     for (const decision of decisions) this.record(decision);
   }
 

@@ -155,8 +155,7 @@ export class InstanceFile {
   }
 
   *#write(record: InstanceRecord): Steps<void> {
-    // Without `isSealed`, an instance that is rolled back to 0.7.0 would accept plaintext.
-    const json = JSON.stringify({ ...record, isSealed: true });
+    const json = JSON.stringify(record);
     yield* this.#disk.remove(`${this.#directory}/${INSTANCE_FILE}.tmp`);
     yield* this.#disk.replace(this.#directory, INSTANCE_FILE, bytesOf(`${json}\n${checksumOf(json)}\n`));
   }

@@ -12,7 +12,7 @@ import type { BackupRota } from './backup-rota.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { Departure, type DepartureHost } from './departure.ts';
 import type { PeerInstance, Peers } from './peers.ts';
-import { type InstanceState, LEADS, specOf } from './status.ts';
+import { type InstanceState, specOf } from './status.ts';
 
 export interface MembershipHost extends DepartureHost {
   readonly fleet: ResolvedFleet;
@@ -78,7 +78,7 @@ export class FleetMembership {
     const config = version.isZero() ? ensemble.config : configText(servers, version);
     return {
       ensemble: { ...ensemble, id: this.ensembleId, config },
-      ...(this.#isLeader && { leader: LEADS }),
+      ...(this.#isLeader && { leader: {} }),
       backups: this.#host.backupRota?.state,
       isLeaving: this.#isLeaving,
       isDraining: this.#departure?.isDraining,

@@ -1,7 +1,7 @@
 import { type Check, integer, isFlag, isPrintable, listOf, optional, shape } from '../../base/util/shape.ts';
 import type { Place } from '../../server/node/guidance.ts';
 import type { Limiter } from '../../server/replica/budget.ts';
-import type { Decision, FleetHealth, InstanceDiagnosis } from './fleet-health.ts';
+import type { Decision, FleetHealth } from './fleet-health.ts';
 import { isPlace } from './status.ts';
 
 /*
@@ -116,11 +116,3 @@ const VERDICT: Record<keyof VerdictFields, Check> = {
 
 export const isReport = shape(REPORT) as (value: unknown) => value is ReportFields;
 export const isVerdict = shape(VERDICT) as (value: unknown) => value is VerdictFields;
-
-/** A leader of release 0.7.0 sends one problem as a flag. */
-export function withAllProblems({
-  isShortOfSpace,
-  ...instance
-}: InstanceDiagnosis & { readonly isShortOfSpace?: boolean }): InstanceDiagnosis {
-  return isShortOfSpace ? { ...instance, problems: [...instance.problems, 'short of space'] } : instance;
-}

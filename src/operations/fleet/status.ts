@@ -28,12 +28,12 @@ const LIMITS: JsonLimits = { depth: 16, values: 10 * MAX_INSTANCES };
 export interface EncryptionState {
   /** Identifies each of its secrets, first the one that it uses. */
   readonly secrets: readonly string[];
-  /** Release 0.7.0 rejects a status without this field. */
+  /**
+   * No instance reads this field. The releases 0.4.0 to 0.7.0 respond only to a status that has it, and only their
+   * response tells an instance that comes to their fleet that it must refuse them.
+   */
   readonly plaintext: 'refused';
 }
-
-/** What the leader reports as `leader`. Release 0.7.0 rejects a status without these fields, but does not use them. */
-export const LEADS = { failuresTolerated: 0, needed: [] } as const;
 
 /** What an instance that takes backups reports about them. */
 export interface BackupState {
@@ -43,8 +43,8 @@ export interface BackupState {
   /** Orders its last failure among those of the other instances; 0 if it has had none. */
   readonly lastFailure: number;
   readonly isAvailable: boolean;
-  /** The last backup of the ledger that it has listed itself, or ''. Release 0.7.0 does not report it. */
-  readonly listed?: string;
+  /** The last backup of the ledger that it has listed itself, or ''. */
+  readonly listed: string;
 }
 
 /** The host on which the server `id` has last run. */
@@ -160,7 +160,10 @@ const STATE = {
 
 export const isInstanceState = shape(STATE) as (value: unknown) => value is InstanceState;
 
-/** Unknown fields are allowed, for later releases. */
+/**
+ * Unknown fields are allowed, for later releases. The status of a release that is too old must pass too, so that its
+ * refusal can name the cause: it lacks `protocol` and `listed`.
+ */
 export const isInstanceStatus = shape({
   ...STATE,
   leader: optional(shape({})),

@@ -115,8 +115,8 @@ export class Reachability {
   }
 
   /**
-   * Whether the server probes the voters and stands down if it reaches too few. False for Apache ZooKeeper and earlier
-   * releases, and undefined before its first notification.
+   * Whether the server probes the voters and stands down if it reaches too few. False for Apache ZooKeeper, and
+   * undefined before its first notification.
    */
   probes(server: number): boolean | undefined {
     const last = this.#contacts.get(server)?.last;

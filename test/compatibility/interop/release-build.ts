@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
 import { runChildSync } from '../../support/children.ts';
+import { TOO_OLD } from '../releases/releases.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -28,8 +29,8 @@ export async function buildRelease<Exports = typeof import('zab-ensemble')>(
     shims: true,
     noExternal: [/^p-/, /^@noble\//],
     esbuildOptions(options) {
-      // The releases up to 0.7.0 import version 1 of this package, whose paths and arguments differ.
-      options.alias = { '@noble/hashes': 'noble-hashes-1' };
+      // Release 0.7.0 imports version 1 of this package, whose paths and arguments differ.
+      if (commit === TOO_OLD.commit) options.alias = { '@noble/hashes': 'noble-hashes-1' };
     },
     silent: true,
   });

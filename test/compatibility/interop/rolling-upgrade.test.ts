@@ -6,19 +6,18 @@ import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../../src/index.ts';
 import { IDENTITY_FILE } from '../../../src/io/storage/layout.ts';
 import { Counter, int, SharedMap } from '../../../src/recipes/index.ts';
+import { VERSION } from '../../../src/server/client-port/version.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { networkNamespace } from '../../support/namespace.ts';
 import { some } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { RollingFleet } from '../../unit/operations/fleet/rolling-fleet.ts';
 import { treeOf } from '../releases/release.ts';
-import { PREVIOUS } from '../releases/releases.ts';
+import { PREVIOUS, TOO_OLD } from '../releases/releases.ts';
 import { buildRelease } from './release-build.ts';
 
 /* One server after the other moves between the previous release and this version, while clients write. */
 
-/** The last release whose instances this version can tell from those of the previous one. */
-const TOO_OLD = '37cbb266';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const WAIT = { timeout: 90_000 };
 
@@ -30,7 +29,7 @@ let released: Version;
 
 beforeAll(async () => {
   released = (await buildRelease(folder, PREVIOUS.commit)).createEnsembleNode;
-  await buildRelease(folder, TOO_OLD);
+  await buildRelease(folder, TOO_OLD.commit);
 });
 
 /**
@@ -141,6 +140,7 @@ test.for([
 describe.concurrent('a fleet of processes under load', () => {
   const buildOf = (commit: string): string => pathToFileURL(join(folder, commit, 'dist/index.cjs')).href;
   const RELEASED = buildOf(PREVIOUS.commit);
+  const OLDER = buildOf(TOO_OLD.commit);
   const CURRENT = pathToFileURL(join(ROOT, 'dist/index.js')).href;
   const [OLD, NEW] = ['a', 'b'].map((digit) => digit.repeat(64));
 
@@ -151,10 +151,19 @@ describe.concurrent('a fleet of processes under load', () => {
       await fleet.roll(RELEASED, { secret: OLD }, 'empty');
     }));
 
-  test('refuses an instance of an older release', () =>
-    RollingFleet.run(CURRENT, { secret: OLD }, (fleet) =>
-      fleet.refuses(buildOf(TOO_OLD), { secret: OLD }, `Upgrade the fleet through ${PREVIOUS.version}, or stop all`),
-    ));
+  const REFUSAL = `runs a release that is too old to run beside ${VERSION}. Upgrade the fleet through ${PREVIOUS.version}, or stop all`;
+  /** With backups, a status has further fields that the releases differ in. */
+  const withBackups = () => ({ secret: OLD, backups: { to: temporaryDirectory('backups', { parent: folder }) } });
+
+  test(`refuses an instance of ${TOO_OLD.version}`, () => {
+    const options = withBackups();
+    return RollingFleet.run(CURRENT, options, (fleet) => fleet.refuses(OLDER, options, REFUSAL));
+  });
+
+  test(`a rollout from ${TOO_OLD.version} stops at its first instance, which says why, and can be undone`, () => {
+    const options = withBackups();
+    return RollingFleet.run(OLDER, options, (fleet) => fleet.isRefusedBy(CURRENT, options, REFUSAL, OLDER));
+  });
 
   // The steps of docs/operations/upgrading.md#roll-back.
   test('upgrades and rolls back on kept disks, with its identity and its backups', () => {
@@ -175,10 +184,10 @@ describe.concurrent('a fleet of processes under load', () => {
     });
   });
 
-  // The steps of the changelog and of docs/operations/security.md#rotate-the-secret.
-  test('upgrades beyond loopback without a name and a secret, and then rotates to a secret', async () => {
+  // The steps of docs/operations/security.md#rotate-the-secret.
+  test('upgrades beyond loopback without a secret, and then rotates to a secret', async () => {
+    const name = 'shop';
     const steps = async (fleet: RollingFleet): Promise<void> => {
-      const name = 'default';
       await fleet.roll(CURRENT, { name, insecure: true });
       // The name is the secret of a fleet without one, so both rotations take the same steps.
       for (const [old, next] of some([[name, OLD]], [[OLD, NEW]])) {
@@ -191,6 +200,6 @@ describe.concurrent('a fleet of processes under load', () => {
         await fleet.refuses(CURRENT, { ...during, secret: old }, 'different name or secret');
       }
     };
-    await RollingFleet.run(RELEASED, { name: undefined }, steps, await networkNamespace());
+    await RollingFleet.run(RELEASED, { name, insecure: true }, steps, await networkNamespace());
   });
 });

@@ -76,7 +76,7 @@ test('the previous release shares maps and queues with the transactions of this 
   );
 });
 
-test('the previous release leaves the elements with an ordering key to this version', async ({ onTestFinished }) => {
+test('the previous release shares the order, the ids and the dead letters of a key', async ({ onTestFinished }) => {
   const folder = temporaryDirectory('ordered');
   const ports = await freePortRanges(3, 3);
   const fleet = { discover: ports.map((port) => `127.0.0.1:${port}`), secret: randomBytes(32).toString('hex') };
@@ -86,21 +86,19 @@ test('the previous release leaves the elements with an ordering key to this vers
     return new version.Queue(node.session, '/hooks', { codec: version.int }).on('deadLetter', () => {});
   };
   const [old, , queue] = await Promise.all([released, released, current].map(start));
+  const inTurn = (i: number): recipes.Queue<number> => (i % 2 === 0 ? old : queue);
   const all = Array.from({ length: 100 }, (_, i) => i);
-  await Promise.all(all.map((i) => queue.put(i, { id: `${i}`, orderingKey: 'ada' })));
-  await queue.run((job) => job.setAside('gone'));
-  await queue.run((job) => job.release({ delay: 1 }));
+  for (const i of all) await inTurn(i).put(i, { id: `${i}`, orderingKey: 'ada' });
+  for (const i of [0, 1]) expect(await inTurn(i + 1).put(-1, { id: `${i}` })).toBe(false);
 
-  // Puts with ids make the release sweep the links.
-  for (const i of all)
-    await old.put(-1, { id: `plain ${i}` }).then(() => old.run(({ value }) => expect(value).toBe(-1)));
-  expect([await old.tryTake(), await old.restore()]).toEqual([undefined, 0]);
-  expect(await old.counts()).toEqual({ entries: 99, taken: 0, delayed: 0, setAside: 1 });
+  // Each version retries the dead letter of the other, and postpones the head of the key once.
+  for (const i of [0, 1]) await inTurn(i).run((job) => job.setAside('gone'));
+  for (const i of [0, 1]) expect(await inTurn(i + 1).retry(`${i}`)).toBe(true);
+  for (const i of [0, 1]) await inTurn(i).run((job) => job.release({ delay: 1 }));
 
-  expect(await queue.retry('0')).toBe(true);
   const delivered = [];
-  for (const _ of all) delivered.push(await queue.run(({ value, callerId }) => `${value} ${callerId}`));
-  expect(delivered).toEqual([...all.slice(1), 0].map((i) => `${i} ${i}`));
+  for (const i of all) delivered.push(await inTurn(i).run(({ value, callerId }) => `${value} ${callerId}`));
+  expect(delivered).toEqual([...all.slice(2), 0, 1].map((i) => `${i} ${i}`));
 });
 
 test('a mixed fleet keeps exact counters under a leader of either version', async ({ onTestFinished }) => {

@@ -2,9 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freePortRanges, freePorts } from '../../../examples/support/ports.ts';
-import { openAt, systemClock } from '../../../src/index.ts';
-import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
-import { InstanceFile } from '../../../src/operations/fleet/instance-file.ts';
+import { openAt } from '../../../src/index.ts';
 import { Queue, text } from '../../../src/recipes/index.ts';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
@@ -88,37 +86,32 @@ describe.runIf(has('tar')).each(all)('the fleet of %s', (release) => {
   });
 });
 
-describe.runIf(has('tar')).each(all.filter((name) => name !== 'bc18f75c'))('the encrypted fleet of %s', (release) => {
-  it('keeps the deadlines of a map, the ids of a queue and the history of a schedule', async ({ onTestFinished }) => {
-    const { folder, expected } = unpack(release);
-    const ports = await freePortRanges(4, 3);
-    const nodes = await Promise.all(ports.map((_, i) => instanceIn(folder, i, ports, { selfRepair: false })));
-    onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
-    const [{ session, tree }] = nodes;
+describe.runIf(has('tar')).each(all.filter((name) => name !== 'bc18f75c'))(
+  'the recipes in the fleet of %s',
+  (release) => {
+    it('keep the deadlines of a map, the ids of a queue and the history of a schedule', async ({ onTestFinished }) => {
+      const { folder, expected } = unpack(release);
+      const ports = await freePortRanges(4, 3);
+      const nodes = await Promise.all(ports.map((_, i) => instanceIn(folder, i, ports, { selfRepair: false })));
+      onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+      const [{ session, tree }] = nodes;
 
-    expect(tree.getChildren('/map')).toEqual(expect.arrayContaining(['brief', 'brief and updated']));
-    await using map = await mapOf(session);
-    await eventually(
-      'only the lasting keys are left',
-      passes(() => expect(Object.fromEntries(map)).toEqual({ 'permanent/ü': 1, distant: 2 })),
-    );
+      expect(tree.getChildren('/map')).toEqual(expect.arrayContaining(['brief', 'brief and updated']));
+      await using map = await mapOf(session);
+      await eventually(
+        'only the lasting keys are left',
+        passes(() => expect(Object.fromEntries(map)).toEqual({ 'permanent/ü': 1, distant: 2 })),
+      );
 
-    const queue = queueOf(session);
-    for (const id of ['kept/ü', 'waiting/ü', 'delayed/ü']) expect(await queue.put('again', { id }), id).toBe(false);
-    expect(await queue.remove('delayed/ü')).toBe(true);
-    expect(await queue.run(({ callerId }) => callerId)).toBe('waiting/ü');
-    expect(await queue.put('again', { id: 'waiting/ü' })).toBe(true);
+      const queue = queueOf(session);
+      for (const id of ['kept/ü', 'waiting/ü', 'delayed/ü']) expect(await queue.put('again', { id }), id).toBe(false);
+      expect(await queue.remove('delayed/ü')).toBe(true);
+      expect(await queue.run(({ callerId }) => callerId)).toBe('waiting/ü');
+      expect(await queue.put('again', { id: 'waiting/ü' })).toBe(true);
 
-    const history = await scheduleOf(session).history();
-    expect(history.map(({ status }) => status)).toEqual(expect.arrayContaining(['done', 'failed', 'interrupted']));
-    expect(JSON.parse(JSON.stringify(history))).toMatchObject(JSON.parse(expected.history!));
-  });
-
-  it('has stored that it refuses plaintext', async () => {
-    const { folder, expected } = unpack(release);
-    for (const i of expected.ids.keys()) {
-      const file = new InstanceFile(nodeFileSystem(), systemClock(), join(folder, String(i)));
-      expect(await file.read('shop')).toMatchObject({ isSealed: true });
-    }
-  });
-});
+      const history = await scheduleOf(session).history();
+      expect(history.map(({ status }) => status)).toEqual(expect.arrayContaining(['done', 'failed', 'interrupted']));
+      expect(JSON.parse(JSON.stringify(history))).toMatchObject(JSON.parse(expected.history!));
+    });
+  },
+);

@@ -5,3 +5,6 @@ export const releases = fileURLToPath(new URL('.', import.meta.url));
 
 /** This version runs beside that release, and runs the programs of its tutorial. */
 export const PREVIOUS = { version: '0.8.0', commit: 'dbb94588' };
+
+/** The release before that one, which this version refuses. */
+export const TOO_OLD = { version: '0.7.0', commit: '2246a102' };

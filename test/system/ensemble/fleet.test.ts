@@ -191,7 +191,7 @@ test('bad input on the discovery port closes only that connection', async () => 
     'x'.repeat(2e6),
   ])
     expect(await send(bad)).toBeTypeOf('string');
-  expect(await send(valid)).toMatchObject({ id: node.id, leader: { failuresTolerated: 0 } });
+  expect(await send(valid)).toMatchObject({ id: node.id, leader: expect.any(Object) });
 });
 
 test('instances of two ensembles with one name report each other', async () => {

@@ -11,7 +11,7 @@ import { FleetRig } from './fleet-rig.ts';
 const CURRENT: Deployment = { secret: 'secret' };
 const PREVIOUS: Deployment = { ...CURRENT, release: 'previous' };
 const OLDER: Deployment = { ...CURRENT, release: 'older' };
-const TOO_OLD = /is refused, because it runs a release that is too old .* through 0\.7\.0, or stop all instances/;
+const TOO_OLD = /is refused, because it runs a release that is too old .* through 0\.8\.0, or stop all instances/;
 
 async function started(deployment: Deployment, thread = false): Promise<FleetRig> {
   const rig = new FleetRig({ seed: 1, voters: 3, writes: true, thread });
@@ -36,8 +36,8 @@ test('the protocol has the minor version of the package as its number', () => {
 
 test.each([
   [{}, 'too old'],
-  [{ protocol: PROTOCOL - 2, hostName: 'a' }, 'too old'],
-  [{ hostName: 'a' }, undefined],
+  [{ protocol: PROTOCOL - 2 }, 'too old'],
+  [{ protocol: PROTOCOL - 1 }, undefined],
   [{ protocol: PROTOCOL }, undefined],
   [{ protocol: PROTOCOL + 1 }, undefined],
   [{ protocol: PROTOCOL + 2 }, 'too new'],
@@ -117,5 +117,5 @@ test('an instance that does not encrypt is refused, with the way to upgrade', as
   rig.boot(old);
   await rig.kernel.sleep(45_000);
   expect(old.node).toBeNull();
-  expect(linesWith(rig, /refused a connection.*does not encrypt: .* through 0\.7\.0, or stop all/)).not.toEqual([]);
+  expect(linesWith(rig, /refused a connection.*does not encrypt: .* through 0\.8\.0, or stop all/)).not.toEqual([]);
 });

@@ -77,12 +77,3 @@ test.each([
   links.received({ link, part: () => ({}) }, { type: Packet.PING, touches, extension });
   expect(rejected).toEqual([[link, problem]]);
 });
-
-test('lists the lack of space that a leader of 0.7.0 reports as a flag', () => {
-  const learner = new FleetReports();
-  const answer = learner.inquire();
-  const health = healthOf(1);
-  const [instance] = health.instances;
-  learner.fromLeader({ inquiry: 1, health: { ...health, instances: [{ ...instance, isShortOfSpace: true }] } });
-  expect(answer()!.instances).toEqual([{ ...instance, problems: ['flapping', 'cut off', 'short of space'] }]);
-});

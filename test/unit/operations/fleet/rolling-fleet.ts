@@ -79,6 +79,25 @@ export class RollingFleet {
     await stranger.stop();
   }
 
+  /**
+   * Starts a further instance that no member knows of, and then one in place of a member, until each has refused the
+   * members with `reason`. That member is then rolled back to `previous`.
+   */
+  async isRefusedBy(library: string, options: object, reason: string, previous: string): Promise<void> {
+    await this.#writers[0]();
+    await this.#instances[0].stop();
+    for (const i of [SIZE, 0]) {
+      const newcomer = this.#start(i, library, options);
+      await newcomer.logged(reason);
+      await this.#progress();
+      assert.equal(await newcomer.call('status'), null);
+      await newcomer.stop();
+    }
+    this.#instances[0] = this.#start(0, previous, options);
+    await healthy(this.#instances);
+    this.#write(0);
+  }
+
   async #run(library: string, options: object, steps: (fleet: RollingFleet) => Promise<void>): Promise<void> {
     for (let i = 0; i < SIZE; i++) this.#instances[i] = this.#start(i, library, options);
     await healthy(this.#instances);
