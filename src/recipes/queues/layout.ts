@@ -7,8 +7,7 @@ import { childPath } from '../runtime/znodes/own-znode.ts';
  * The znodes of a queue. `entries` and `taken` match kazoo's LockingQueue: an element is a sequential znode in
  * `entries`, and its consumer owns an ephemeral znode of the same name in `taken`. kazoo's clients ignore the others.
  *
- * Clients of earlier releases reject a queue with an unknown child, and count the children of the parents that hold
- * elements. So any further bookkeeping must go below `marks`.
+ * Clients count the children of the parents that hold elements, so any further bookkeeping must go below `marks`.
  */
 
 export interface QueueParents {
