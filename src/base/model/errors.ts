@@ -57,7 +57,8 @@ export type TlsFault =
  *
  * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
- * - `ENDED_HOLD`: the hold to which a write or a new hold was tied has ended. Nothing was written or acquired.
+ * - `ENDED_HOLD`: the hold to which a write or a new hold was tied has ended, or a write of lost work would have replaced
+ *   newer data. Nothing was written or acquired.
  * - `NOT_LOADED`: a mirror or a live list was read before its first load.
  * - `ABORTED`: the caller's AbortSignal aborted.
  * - `EXPIRED_HISTORY`: a change stream cannot continue without a gap.

@@ -16,7 +16,16 @@ import type { Session, SessionEvents, SessionState } from '../../api/session.ts'
 import type { WatchEvent, WatchKind, WatchOptions } from '../../api/watches.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { type Outcome, ZabError } from '../../base/model/errors.ts';
-import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../../base/model/records.ts';
+import type {
+  Acl,
+  DeleteRequest,
+  Id,
+  LeaderRequest,
+  MultiOp,
+  SetDataRequest,
+  Stat,
+  SyncRequest,
+} from '../../base/model/records.ts';
 import { hostProcess } from '../../base/util/host-process.ts';
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import type { MemoryAccount } from '../../base/util/memory-account.ts';
@@ -32,10 +41,12 @@ import { checkOptions, type Usage } from './call-options.ts';
 import { CallSettler } from './call-settler.ts';
 import { abortError, type Call, CallKind, type CallKindCode, untilAborted } from './calls.ts';
 import type { Contact } from './contact.ts';
-import { copyOfData } from './copies.ts';
+import { copyOfData, copyOfOperation } from './copies.ts';
 import { inSteps, signalOf } from './deadline.ts';
 import type { Drain } from './drain.ts';
 import { INTERNALS, type SessionInternals } from './internals.ts';
+import { lateSteps, recordCall, type Written, writtenBy } from './late-calls.ts';
+import { currentWorks, isLate, type Works } from './late-work.ts';
 import { LeaseTerms } from './lease-terms.ts';
 import { GuardedEmitter, type ListenerErrors } from './listeners.ts';
 import { membersIn, reconfigure } from './members.ts';
@@ -51,7 +62,7 @@ import {
 import { procedureRequest } from './procedures.ts';
 import { ReadyCalls } from './ready.ts';
 import { markWrites } from './repeatable.ts';
-import { setOperation, setRequest } from './set.ts';
+import { type SetSteps, setOne, setOperation, setRequest } from './set.ts';
 import { SetQueue } from './set-queue.ts';
 import { createPath, deleteTree } from './subtrees.ts';
 import { INSPECT, sessionSummary } from './summary.ts';
@@ -70,7 +81,8 @@ import { type WatchOwner, watchOf } from './watch-owner.ts';
  *
  * A session's requests take effect in the order of its calls. A `set` can need several requests, so later calls wait
  * behind it in the `SetQueue`, including `close`. Otherwise a `set` of a missing znode, followed at once by `close`,
- * could end the session before the znode is created. `createPath` and `deleteTree` hold back no later call.
+ * could end the session before the znode is created. The same holds for a late write (late-work.ts). `createPath` and
+ * `deleteTree` hold back no later call.
  */
 
 /** Why a session rejects calls while it is ending and after it has ended. */
@@ -155,6 +167,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       peek: options.peek,
       processName: options.clock.now === monotonicNow ? hostProcess() : undefined,
       staleness: () => this.staleness(),
+      liveZxid: () => this.liveZxid,
       isEmbargoed: () => this.isEmbargoed(),
       lastRestore: () => this.lastRestore(),
       withReserve: (call) => this.#withReserve(call),
@@ -171,6 +184,10 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   protected staleness(): number {
     return this.#options.contact?.staleness ?? Number.POSITIVE_INFINITY;
+  }
+
+  protected get liveZxid(): Long {
+    return this.lastZxid;
   }
 
   protected get assuredTimeout(): number {
@@ -240,9 +257,10 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   // ---- writes ----
 
   create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
-    return this.#store(CallKind.create, path, options, () =>
+    const creating = this.#store<{ path: string; stat: Stat }>(CallKind.create, path, options, () =>
       createRequest(path, data, checkOptions(USAGES.create, options, path), Op.create2, this.#options.defaultAcl),
     );
+    return this.#recorded(currentWorks(), creating, (created) => [[created.path, created.stat]]);
   }
 
   createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
@@ -250,9 +268,11 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   delete(path: string, options?: VersionOptions): Promise<void> {
-    return this.write(CallKind.delete, path, options, () =>
-      deleteRequest(path, checkOptions(USAGES.delete, options, path)),
-    );
+    const request = (): DeleteRequest => deleteRequest(path, checkOptions(USAGES.delete, options, path));
+    const works = currentWorks();
+    if (works === undefined || !isLate(works)) return this.write(CallKind.delete, path, options, request);
+    const version = options?.version;
+    return this.#writeLate(works, path, options, request, (steps, signal) => steps.delete(path, { version, signal }));
   }
 
   deleteTree(path: string, options?: CallOptions): Promise<void> {
@@ -262,8 +282,13 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   set(path: string, data: DataInput, options?: CreateOptions & CallOptions): Promise<{ created: boolean }> {
     try {
       const request = setRequest(path, data, checkOptions(USAGES.set, options, path), this.#options.defaultAcl);
-      const bytes = sizeBound(request);
-      return this.#asJob(() => this.sets.add(path, this.signalOf(options), bytes, setOperation(path, data, options)));
+      const [works, set] = [currentWorks(), setOperation(path, data, options)];
+      if (works === undefined || !isLate(works))
+        return this.#asJob(() => this.sets.add(path, this.signalOf(options), sizeBound(request), set));
+      const write = async (steps: SetSteps, signal?: AbortSignal): Promise<{ created: boolean }> => ({
+        created: (await setOne(steps, this.id, set, signal)) === null,
+      });
+      return this.#writeLate(works, path, options, () => request, write);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -276,8 +301,16 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected releaseWaiting(_call: Call): void {}
 
   setData(path: string, data: DataInput, options?: VersionOptions): Promise<Stat> {
-    return this.#store(CallKind.setData, path, options, () =>
-      setDataRequest(path, data, checkOptions(USAGES.setData, options, path)),
+    const request = (): SetDataRequest => setDataRequest(path, data, checkOptions(USAGES.setData, options, path));
+    const works = currentWorks();
+    if (works === undefined) return this.#store(CallKind.setData, path, options, request);
+    if (!isLate(works))
+      return this.#recorded(works, this.#store<Stat>(CallKind.setData, path, options, request), (stat) => [
+        [path, stat],
+      ]);
+    const [copy, version] = [copyOfData(data), options?.version];
+    return this.#writeLate(works, path, options, request, (steps, signal) =>
+      steps.setData(path, copy, { version, signal }),
     );
   }
 
@@ -289,7 +322,14 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     try {
       const ops = multiOps(operations, options, this.#options.defaultAcl);
       if (ops.length === 0) return this.runLocally(USAGES.multi, '', options, () => []);
-      return this.#asJob(() => this.writeMulti(ops, options));
+      const works = currentWorks();
+      if (works === undefined || !isLate(works)) {
+        const writing = this.#asJob(() => this.writeMulti(ops, options));
+        return works === undefined ? writing : this.#recorded(works, writing, (results) => writtenBy(ops, results));
+      }
+      const copies = operations.map(copyOfOperation);
+      const request = (): LeaderRequest => ({ op: Op.multi, ops });
+      return this.#writeLate(works, ops[0].path, options, request, (steps, signal) => steps.multi(copies, { signal }));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -313,6 +353,33 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     request: () => LeaderRequest,
   ): Promise<T> {
     return this.#asJob(() => this.write(kind, path, options, request));
+  }
+
+  /** Returns `writing`, and tells `works` what it has written before the caller learns of that. */
+  #recorded<T>(works: Works | undefined, writing: Promise<T>, written: (result: T) => Written[]): Promise<T> {
+    if (works === undefined) return writing;
+    return writing.then((result) => {
+      recordCall(works, this, () => written(result));
+      return result;
+    });
+  }
+
+  /** Runs a late write in order with the other calls. `request` checks its arguments, and gives its size. */
+  #writeLate<T>(
+    works: Works,
+    path: string,
+    options: CallOptions | undefined,
+    request: () => LeaderRequest,
+    write: (steps: SetSteps, signal: AbortSignal | undefined) => Promise<T>,
+  ): Promise<T> {
+    try {
+      const [bytes, signal] = [sizeBound(request()), this.signalOf(options)];
+      const run = (steps: SetSteps): Promise<T> => write(lateSteps(steps, this, works), signal);
+      const finished = this.#options.drain?.enterWrite();
+      return this.sets.add<T>(path, signal, bytes, { run }).finally(finished);
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /** Tells the leader which job makes a write, if that job is short of space. */

@@ -31,6 +31,8 @@ export interface SessionInternals {
   readonly account?: MemoryAccount;
   /** The age of what the session reads and watches, in ms. */
   staleness(): number;
+  /** The last zxid at which the session is known to have been alive. */
+  liveZxid(): Long;
   /** Whether new holds must wait for the holders from before a restore or a forced membership. */
   isEmbargoed(): boolean | Promise<boolean>;
   /** The zxid of the ensemble's last restore, or 0. A restore ends every session, so it is constant for this one. */

@@ -3,16 +3,21 @@ import type { ZabError } from '../../base/model/errors.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
 import { bound } from '../../base/util/detached.ts';
 import { badArgument } from './arguments.ts';
+import { inWorks } from './late-work.ts';
 
 /*
- * The function of an update or a transaction runs again after a conflict, and so would any write that it starts. Such a
- * write is refused, and its error fails the function too, even if that does not await the write.
+ * The function of an update or a transaction runs again after a conflict, and so would any write that it starts. While
+ * the function is on the stack, such a write is refused, and its error fails the function too, even if that does not
+ * await the write. After its first `await`, a write in its async context can be another caller's, as in a shared limiter.
+ * That write is applied, and the function is not called again.
  */
 
 /** One call of such a function, for the recipe at `path`. */
 interface Run {
   readonly path: string;
   refusal?: ZabError;
+  /** The first write that has started in its async context. */
+  write?: PropertyKey;
   isOver?: boolean;
 }
 
@@ -25,7 +30,7 @@ interface Runs {
 }
 
 const runs = acrossCopies(
-  'repeatable-runs',
+  'repeatable-runs-2',
   (): Runs => ({ current: undefined, storage: new AsyncLocalStorage(), pending: 0 }),
 );
 
@@ -41,8 +46,13 @@ function within<T>(run: Run | undefined, call: () => T): T {
 
 /** Wraps the application's function. It runs in the current async context. */
 export function repeatable<Value, T>(path: string, fn: (value: Value) => T, canAwait = false): (value: Value) => T {
+  let last: Run | undefined;
   return bound((value) => {
-    const run: Run = { path };
+    if (last?.write !== undefined) {
+      const problem = `the update met a conflict and cannot be repeated, because its function has called ${String(last.write)}`;
+      throw badArgument(`${problem}: call that before or after the update`, path);
+    }
+    const run: Run = (last = { path });
     const end = (): void => {
       run.isOver = true;
       if (canAwait && --runs.pending === 0) runs.storage.disable();
@@ -59,9 +69,12 @@ export function repeatable<Value, T>(path: string, fn: (value: Value) => T, canA
   });
 }
 
-/** Runs what does not belong to such a function although that has caused it, such as a listener. */
+/**
+ * Runs what belongs neither to such a function nor to the caller's work (late-work.ts) although they have caused it,
+ * such as a listener or a request of a recipe.
+ */
 export const unrepeated = <T>(call: () => T): T =>
-  runs.current === undefined && runs.pending === 0 ? call() : within(undefined, call);
+  inWorks(undefined, runs.current === undefined && runs.pending === 0 ? call : () => within(undefined, call));
 
 /**
  * The result of a write that starts now, if it is refused. A synchronous function cannot await its write, so the
@@ -70,6 +83,7 @@ export const unrepeated = <T>(call: () => T): T =>
 export function refusedWrite(call: PropertyKey): Promise<never> | undefined {
   const run = runs.current ?? (runs.pending === 0 ? undefined : runs.storage.getStore());
   if (run === undefined || run.isOver) return undefined;
+  if (run !== runs.current) return void (run.write ??= call);
   const problem = `${String(call)} was called inside the function of an update or a transaction, which can be repeated`;
   const advice = 'call it before or afterwards, or in a transaction use tx.put, tx.in(map) or tx.done';
   const refused = Promise.reject((run.refusal ??= badArgument(`${problem}: ${advice}`, run.path)));

@@ -1,8 +1,11 @@
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import type { Stat } from '../../base/model/records.ts';
 import { detached } from '../../base/util/detached.ts';
 import type { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
+import { recordCall } from './late-calls.ts';
+import { currentWorks } from './late-work.ts';
 import { addParents, existingPaths, mismatchOf, multiOfSets, type SetOperation, type SetSteps, setOne } from './set.ts';
 import { namesAttributes } from './set-attributes.ts';
 
@@ -21,14 +24,20 @@ export interface CallLimits {
   parentBytes(path: string): number;
 }
 
-/** What a call does when its turn comes: a `set`, or a function that makes any other call. */
-type Task = SetOperation | (() => Promise<unknown>);
+/** A call of several requests that shares none with others. */
+interface Sequence {
+  run(steps: SetSteps): Promise<unknown>;
+}
+
+/** What a call does when its turn comes: a `set`, a sequence, or a function that makes any other call. */
+type Task = SetOperation | Sequence | (() => Promise<unknown>);
 
 /** A call in the queue. Its `cxid` is 1 while it is part of a batch in flight. */
 class QueuedCall extends Call {
   isCounted = false;
   /** Whether another call with the same signal does its work, and knows the outcome of an abort. */
   isDelegated = false;
+  readonly works = currentWorks();
 
   constructor(
     path: string,
@@ -58,9 +67,9 @@ class QueuedCall extends Call {
 }
 
 /**
- * Runs the `set` calls of a session in order with its other calls. A set can need several requests, so later calls
- * wait here until it has settled. Consecutive sets that have waited share one transaction, so that they do not take a
- * commit each.
+ * Runs the `set` calls and the late writes of a session in order with its other calls. Both can need several requests,
+ * so later calls wait here until they have settled. Consecutive sets that have waited share one transaction, so that
+ * they do not take a commit each.
  */
 export class SetQueue {
   readonly #session: Session;
@@ -81,6 +90,7 @@ export class SetQueue {
     this.#limits = limits;
     this.#steps = {
       create: (...args) => this.#pass(() => session.create(...args)),
+      delete: (...args) => this.#pass(() => session.delete(...args)),
       setData: (...args) => this.#pass(() => session.setData(...args)),
       multi: (...args) => this.#pass(() => session.multi(...args)),
       exists: (...args) => this.#pass(() => session.exists(...args)),
@@ -138,19 +148,32 @@ export class SetQueue {
     }
   }
 
-  /** Starts the waiting calls, up to and including the next sets. */
+  /** Starts the waiting calls, up to and including the next sets or sequence. */
   #advance(): void {
     this.#isBusy = true;
     for (const call of this.#waiting) {
-      if (typeof call.task !== 'function') {
+      const { task } = call;
+      if (typeof task !== 'function') {
+        const run = (): Promise<void> => ('run' in task ? this.#runSequence(call, task) : this.#run(this.#takeSets()));
         // The calls that follow belong to other callers.
-        void detached(() => this.#run(this.#takeSets()).then(() => this.#advance()));
+        void detached(() => run().then(() => this.#advance()));
         return;
       }
       this.#take(call);
-      void this.#delegate(call, this.#pass(call.task));
+      void this.#delegate(call, this.#pass(task));
     }
     this.#isBusy = false;
+  }
+
+  #runSequence(call: QueuedCall, sequence: Sequence): Promise<void> {
+    this.#take(call);
+    return this.#delegate(call, sequence.run(this.#steps));
+  }
+
+  /** The result of a set that has given its znode this Stat, or with null has created it. */
+  #resultOf({ works, path }: QueuedCall, stat: Stat | null): { created: boolean } {
+    if (works !== undefined) recordCall(works, this.#session, () => [[path, stat]]);
+    return { created: stat === null };
   }
 
   #delegate(call: QueuedCall, work: Promise<unknown>): Promise<void> {
@@ -168,7 +191,7 @@ export class SetQueue {
     const parents = new Set<string>();
     let bytes = 0;
     for (const call of this.#waiting) {
-      if (typeof call.task === 'function' || calls.length === MAX_BATCH_SETS) break;
+      if (typeof call.task === 'function' || 'run' in call.task || calls.length === MAX_BATCH_SETS) break;
       bytes += call.bytes;
       for (const parent of addParents(parents, call.path)) bytes += this.#limits.parentBytes(parent);
       if (calls.length !== 0 && bytes > MAX_BATCH_BYTES) break;
@@ -183,8 +206,11 @@ export class SetQueue {
     if (calls.length > 1) await this.#tryBatch(calls);
     for (const call of calls) {
       if (call.settled) continue;
-      const work = setOne(this.#steps, this.#session.id, setOf(call), call.signal).then((created) => ({ created }));
-      await this.#delegate(call, work);
+      const work = setOne(this.#steps, this.#session.id, setOf(call), call.signal);
+      await this.#delegate(
+        call,
+        work.then((stat) => this.#resultOf(call, stat)),
+      );
     }
   }
 
@@ -199,10 +225,13 @@ export class SetQueue {
         // A request that waited for a leader would be sent even if some of its sets were aborted in the meantime.
         if (this.#session.state !== 'connected') return;
         calls = all.filter((call) => !call.settled);
-        const { operations, created } = multiOfSets(calls.map(setOf), existing);
+        const { operations, positions } = multiOfSets(calls.map(setOf), existing);
         for (const call of calls) call.cxid = 1;
-        await this.#steps.multi(operations);
-        for (const [index, call] of calls.entries()) call.succeed({ created: created[index] });
+        const results = await this.#steps.multi(operations);
+        for (const [index, call] of calls.entries()) {
+          const result = results[positions[index]];
+          call.succeed(this.#resultOf(call, result.type === 'setData' ? result.stat : null));
+        }
         return;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;

@@ -3,7 +3,7 @@ import type { CallOptions, CreateOptions, DataInput, MultiOperation } from '../.
 import type { Session } from '../../api/session.ts';
 import { Err, isSequential, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import type { Acl, CreateRequest } from '../../base/model/records.ts';
+import type { Acl, CreateRequest, Stat } from '../../base/model/records.ts';
 import type { ZnodeMode } from '../../tree/create-mode.ts';
 import { parentOf } from '../../tree/paths.ts';
 import { badArgument } from './arguments.ts';
@@ -17,13 +17,13 @@ import { createPath, exists } from './subtrees.ts';
  * the session's later calls from overtaking them.
  */
 
-/** The calls that the steps of a `set` use. */
+/** The calls that the steps of a `set` or of a late write use. */
 export interface SetSteps extends Pick<Session, Step> {
   /** Reads the {@link ZnodeMode} of a znode. Rejects with NO_NODE on Apache ZooKeeper. */
   readMode(path: string, options: CallOptions): Promise<ZnodeMode>;
 }
 
-type Step = 'create' | 'setData' | 'multi' | 'exists' | 'getChildren' | 'getAcl' | 'whoAmI' | 'sync';
+type Step = 'create' | 'delete' | 'setData' | 'multi' | 'exists' | 'getChildren' | 'getAcl' | 'whoAmI' | 'sync';
 
 /** A `set`, as the operation that creates its znode. */
 export type SetOperation = Extract<MultiOperation, { type: 'create' }>;
@@ -69,13 +69,13 @@ export async function mismatchOf(
   return attributeError(path, set, { ...found, acl, owner }, { session, identities });
 }
 
-/** Resolves to whether the znode was created. */
+/** Resolves to the znode's Stat, or to null if it was created. */
 export async function setOne(
   steps: SetSteps,
   session: Long,
   set: SetOperation,
   signal?: AbortSignal,
-): Promise<boolean> {
+): Promise<Stat | null> {
   const { path, data = null, mode, ttl, acl } = set;
   for (;;) {
     try {
@@ -85,14 +85,13 @@ export async function setOne(
         const error = await mismatchOf(steps, session, set, signal);
         if (error !== undefined) throw error;
       }
-      await steps.setData(path, data, { signal });
-      return false;
+      return await steps.setData(path, data, { signal });
     } catch (error) {
       if (!(error instanceof ZabError && error.code === 'NO_NODE')) throw error;
     }
     try {
       await createPath(steps, path, data, { mode, ttl, acl, signal });
-      return true;
+      return null;
     } catch (error) {
       if (!(error instanceof ZabError && error.code === 'NODE_EXISTS')) throw error;
     }
@@ -121,22 +120,18 @@ export async function existingPaths(steps: SetSteps, sets: readonly SetOperation
   return new Set(paths.filter((_, index) => found[index]));
 }
 
-/** One multi that performs the sets in order if exactly `existing` exist, and whether each set creates its znode. */
+/** One multi that performs the sets in order if exactly `existing` exist, and the position of each set in it. */
 export function multiOfSets(
   sets: readonly SetOperation[],
   existing: Set<string>,
-): { readonly operations: MultiOperation[]; readonly created: boolean[] } {
+): { readonly operations: MultiOperation[]; readonly positions: number[] } {
   const operations: MultiOperation[] = [];
-  const created = sets.map((set) => {
+  const positions = sets.map((set) => {
     const { path, data = null } = set;
-    if (existing.has(path)) {
-      operations.push({ type: 'setData', path, data });
-      return false;
-    }
+    if (existing.has(path)) return operations.push({ type: 'setData', path, data }) - 1;
     for (const parent of addParents(existing, path)) operations.push({ type: 'create', path: parent });
-    operations.push(set);
     existing.add(path);
-    return true;
+    return operations.push(set) - 1;
   });
-  return { operations, created };
+  return { operations, positions };
 }

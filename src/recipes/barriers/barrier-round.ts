@@ -6,6 +6,7 @@ import type { Stat } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { clockOf, pause, randomOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { unrepeated } from '../../client/session/repeatable.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { Listing } from '../locks/listing.ts';
@@ -222,10 +223,11 @@ export class BarrierRound {
       if ((await this.#session.exists(this.#parent))?.numChildren !== 1) return;
       const { children, stat } = await this.#session.getChildren(this.#parent);
       if (children.length !== 1 || children[0] !== READY) return;
-      await this.#session.multi([
+      const operations: MultiOperation[] = [
         { type: 'check', path: this.#parent, version: stat.version },
         { type: 'delete', path: this.#ready },
-      ]);
+      ];
+      await unrepeated(() => this.#session.multi(operations));
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
     }

@@ -3,8 +3,9 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
+import { inWorks } from '../../client/session/late-work.ts';
 import { markWrites } from '../../client/session/repeatable.ts';
-import { fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { fencedMulti, fenceOf, type WriteOptions, worksOf } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { ignoring, retried, synced } from '../runtime/retry.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
@@ -41,12 +42,14 @@ export class Barrier {
   async set(options: SetBarrierOptions = {}): Promise<void> {
     const mode = options?.ephemeral ? 'ephemeral' : 'persistent';
     const fence = fenceOf(options?.fence, this.#path);
+    const works = worksOf(fence);
     const set = async (session: Session, signal: AbortSignal): Promise<void> => {
-      const create = (): Promise<void> =>
-        fencedMulti(session, fence, [{ type: 'create', path: this.#path, mode }], signal);
-      if (fence === undefined)
-        await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
-      else await withParent(session, split(this.#path)[0], () => retried(session, signal, create), signal);
+      const create = (): Promise<unknown> =>
+        fence === undefined
+          ? session.createPath(this.#path, null, { mode, signal })
+          : fencedMulti(session, fence, [{ type: 'create', path: this.#path, mode }], signal);
+      const send = (): Promise<unknown> => retried(session, signal, () => inWorks(works, create));
+      await (fence === undefined ? send() : withParent(session, split(this.#path)[0], send, signal));
     };
     return this.#calls.write(options, (...args) => set(...args).catch(ignoring('NODE_EXISTS')), 'ephemeral');
   }
@@ -54,8 +57,10 @@ export class Barrier {
   /** Releases all waiting clients. Has no effect if the barrier is not set. */
   async remove(options?: WriteOptions): Promise<void> {
     const fence = fenceOf(options?.fence, this.#path);
+    const works = worksOf(fence);
     return this.#calls.write(options, async (session, signal) => {
-      const remove = (): Promise<void> => fencedMulti(session, fence, [{ type: 'delete', path: this.#path }], signal);
+      const remove = (): Promise<void> =>
+        inWorks(works, () => fencedMulti(session, fence, [{ type: 'delete', path: this.#path }], signal));
       await unlessMissing(retried(session, signal, remove));
     });
   }

@@ -49,11 +49,8 @@ export class BarrierCalls {
 
   #run<T>(options: WaitOptions | undefined, work: Work<T>, subject: Partial<CallSubject>): Promise<T> {
     const [source, path] = [this.#source, this.#path];
-    return withWaitOptions({ clock: this.clock, source, path, ...subject }, options, (wait, check) => {
-      const attempt = (session: Session): Promise<T> => {
-        check?.();
-        return work(session, wait.signal);
-      };
+    return withWaitOptions({ clock: this.clock, source, path, ...subject }, options, (wait) => {
+      const attempt = (session: Session): Promise<T> => work(session, wait.signal);
       const run = (): Promise<T> => inSession(source, wait.signal, attempt, true);
       return subject.isWrite ? admitted(source, path, wait, run) : run();
     });

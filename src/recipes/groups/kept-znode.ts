@@ -1,10 +1,13 @@
+import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
+import { nextZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import type { WaitSubject } from '../../client/kept/wait.ts';
+import { checkLate, currentWorks, type Works } from '../../client/session/late-work.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { Waiters } from '../../io/async/waiters.ts';
 import { anySignal } from '../../io/async/waits.ts';
@@ -65,6 +68,9 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   #reason: unknown;
   /** Interrupts the wait for a change of the znode. */
   #wake = new AbortController();
+  #lastSession: Session | undefined;
+  /** The last call that has given the znode new data, which it writes at `mzxid` or later. */
+  #update: { readonly works: Works | undefined; readonly mzxid: Long } | undefined;
 
   /** `path` is called once, in the first session. */
   protected constructor(
@@ -128,7 +134,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     try {
       await withWaitOptions({ ...this.#subject, isWrite: true }, options, ({ signal }) => {
         if (!signal.aborted) {
-          this.#claim.want(data);
+          this.#want(data);
           isWanted = true;
           this.#wake.abort();
         }
@@ -142,11 +148,18 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     }
   }
 
+  /** Only this object writes the data, so its own calls decide the rule for late work. */
+  #want(data: DataInput): void {
+    const works = currentWorks();
+    if (this.#update?.works !== works) checkLate(works, this.#claim.path, this.#update);
+    this.#claim.want(data);
+    this.#update = { works, mzxid: nextZxid(this.#lastSession?.lastZxid ?? ZXID_NONE) };
+  }
+
   async #run(source: Session | KeptSession): Promise<void> {
-    let last: Session | undefined;
     const reason = await inEachSession(source, this.#clock, this.#closing.signal, {
       work: (session) => {
-        last = session;
+        this.#lastSession = session;
         return this.#maintain(session);
       },
       lost: (error) => this.#setState('absent', error),
@@ -157,7 +170,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
           warnOfUnheard(source, path, 'failed', 'the registration was rejected, and is retried', error);
       },
     });
-    const isClosed = this.#closing.signal.aborted;
+    const [isClosed, last] = [this.#closing.signal.aborted, this.#lastSession];
     this.#waiters.end(isClosed ? refusal('ABORTED', 'the registration was closed') : reason);
     try {
       if (isClosed && last !== undefined) await awaitCleanup(last, this.#claim.remove(last));

@@ -7,6 +7,7 @@ import { clockOf } from '../../client/kept/session-state.ts';
 import { Wait, type WaitSubject } from '../../client/kept/wait.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Usage } from '../../client/session/call-options.ts';
+import { enclosingWorks } from '../../client/session/late-work.ts';
 import { markWrites } from '../../client/session/repeatable.ts';
 import { onAbort } from '../../io/async/abort.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -66,17 +67,21 @@ export abstract class Acquirable<H extends Held = Hold> {
    */
   async run<T>(work: (hold: H) => T | Promise<T>, options?: WriteOptions): Promise<T> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
+    const outer = enclosingWorks();
     return this.#take(options, true, async (taken, { fence }) => {
       const [hold, ended] = [taken as H, fence?.ended];
+      const own = ZnodeHold.workUnder('lock', hold);
       const finished = delayShutdown(this.source);
       // Work that outlasts its fence has been given up, and so must not delay a shutdown.
       const stop = onAbort(ended, finished);
       let result: T;
       try {
-        result = await work(hold);
+        result = await (own === undefined ? work(hold) : own.enter(() => work(hold), outer));
         const interruption = ZnodeHold.interruptionOf(hold);
+        own?.end(interruption !== undefined);
         if (interruption instanceof ZabError) currentJob()?.gaveUp?.(interruption);
       } catch (error) {
+        own?.end(true);
         ZnodeHold.fail(hold);
         throw error;
       } finally {

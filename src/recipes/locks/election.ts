@@ -6,7 +6,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { fenceOf, WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
+import { fenceOf, WRITE_OPTIONS, type WriteOptions, workUnder } from '../runtime/fence.ts';
 import { delayShutdown, isShuttingDown } from '../runtime/shutdown.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
@@ -72,13 +72,16 @@ export class Election {
       const end = anySignal([hold.signal, signal]);
       const mustRejoin = (): boolean => hold.signal.aborted && !signal?.aborted && !isShuttingDown(this.#source);
       const finished = delayShutdown(this.#source);
+      const own = workUnder('term', fenceOf(hold)!);
       try {
         // The connection can be lost, or the caller can abort, just before the work starts.
         if (end.signal.aborted) continue;
         limit = undefined;
-        const result = await work({ token, lost, signal: end.signal });
+        const result = await own.enter(() => work({ token, lost, signal: end.signal }));
+        own.end(end.signal.aborted);
         if (!mustRejoin()) return result;
       } catch (error) {
+        own.end(true);
         if (!mustRejoin()) throw error;
       } finally {
         end.unsubscribe();

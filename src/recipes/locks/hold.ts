@@ -6,9 +6,10 @@ import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { clockOf, onEnd, sessionEndedError } from '../../client/kept/session-state.ts';
 import { observerOf } from '../../client/session/activity.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import type { Work, WorkKind } from '../../client/session/late-work.ts';
 import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { refusal } from '../runtime/errors.ts';
-import { type Fence, registerFence, type UnseenWrites } from '../runtime/fence.ts';
+import { type Fence, fenceOf, registerFence, type UnseenWrites, workUnder } from '../runtime/fence.ts';
 import { mightHaveExpired, onDoubt } from '../runtime/lease.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
@@ -67,6 +68,7 @@ export class ZnodeHold implements Hold {
   #tie: Fence | undefined;
   /** Undefined until the release. */
   #wasLost: boolean | undefined;
+  #wasDeleted = false;
   #hasSharedSignal = false;
   #hasFailed = false;
   /** Whether the signal was aborted by nothing but the release. */
@@ -92,6 +94,7 @@ export class ZnodeHold implements Hold {
         return this.#loss.aborted;
       },
       isLost: () => this.#isLost(),
+      wasDeleted: () => this.#wasDeleted,
       isOfJob: () => this.#tie?.isOfJob() === true,
       ended: this.#loss.signal,
       drain: internalsOf(session).drain,
@@ -104,6 +107,7 @@ export class ZnodeHold implements Hold {
     this.#znode = new HeldZnodes(session, [{ path, czxid: isReusable ? czxid : undefined }], (_path, error) => {
       if (error !== undefined) return;
       own.forget?.();
+      this.#wasDeleted ||= !this.#loss.aborted;
       this.#end(() => goneError(path, 'deleted'));
     });
     const observer = observerOf(clockOf(session));
@@ -155,6 +159,11 @@ export class ZnodeHold implements Hold {
     return ZnodeHold.#partsOf(hold).find(
       (part) => part.#hasSharedSignal && !part.#hasEndedCleanly && part.#doubt.aborted,
     )?.signal.reason;
+  }
+
+  /** Starts the work under a hold. One from the application's own `Acquirable` has none, because it is no fence. */
+  static workUnder(kind: WorkKind, hold: Held): Work | undefined {
+    return #doubt in hold || HOLD_PARTS.has(hold) ? workUnder(kind, fenceOf(hold as Hold)!) : undefined;
   }
 
   /** Records that the work under a hold has thrown, and so might have left a write in flight. */

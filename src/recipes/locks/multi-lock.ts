@@ -111,6 +111,7 @@ class AllHolds implements MultiHold {
       paths: fences.flatMap(({ paths }) => paths),
       isOver: () => this.lost.aborted,
       isLost: () => fences.some((fence) => fence.isLost()),
+      wasDeleted: () => fences.some((fence) => fence.wasDeleted()),
       isOfJob: fences[0].isOfJob,
       ended: this.lost,
       drain: fences[0].drain,

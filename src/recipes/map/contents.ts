@@ -23,6 +23,7 @@ import { LateDeadlines } from './late-deadlines.ts';
 import type { MapLayout } from './layout.ts';
 import type { KeyRange } from './list-options.ts';
 import { MapMemory } from './memory-guards.ts';
+import { RecentDeletions } from './recent-deletions.ts';
 import { UnreadableEntries } from './unreadable-entries.ts';
 
 /** The change of one key of a {@link SharedMap}. */
@@ -154,6 +155,7 @@ export class Contents<T> {
   #lastExpiry: (Expiry & Pick<ZnodeWrite, 'data'>) | undefined;
   /** The versions of the deletion counters, by path. */
   readonly counters = new Map<string, number>();
+  readonly deletions: RecentDeletions;
   /** The zxid that created the parent of the internal znodes. */
   incarnation: Long | undefined;
   /** The mirror's zxid at the last change. */
@@ -181,6 +183,7 @@ export class Contents<T> {
     if (isOrdered) this.#order = new KeyOrder({ items: this.#entries, others: this.unreadable }, time.scope);
     this.#mirror = mirror;
     this.#layout = layout;
+    this.deletions = new RecentDeletions(layout);
     this.#decode = octetsDecoder(codec);
     this.#isPlainJson = isPlainJson(codec);
     mirror.on('change', ({ path }) => this.#read(path));
@@ -368,7 +371,10 @@ export class Contents<T> {
       else if (path === layout.internal) this.incarnation = write && (write.czxid ?? this.incarnation);
       else if (!layout.isCounter(path)) changed.push(this.#applyExpiry(layout.expiryAt(path), write));
       else if (write === undefined) this.counters.delete(path);
-      else this.counters.set(path, write.version);
+      else {
+        this.counters.set(path, write.version);
+        this.deletions.counted(path, write);
+      }
     }
     for (const entry of changed) if (entry?.pending !== undefined) this.#applyEntry(entry, entry.pending, notices);
     for (const entry of changed) if (entry !== undefined) this.#publish(entry);
@@ -420,6 +426,7 @@ export class Contents<T> {
     }
     if (write === null) {
       if (this.unreadable.get(key)?.code === 'MARSHALLING_ERROR') this.unreadable.delete(key);
+      if (entry.stamp !== NO_STAMP) this.deletions.add(key, entry.mzxid, entry.counted?.deadline, this.zxid);
       this.#entries.delete(key);
       this.#order?.changed(key);
       if (entry.expiry !== undefined) this.#orphans.set(key, entry.expiry);

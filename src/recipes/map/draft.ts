@@ -4,6 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import type { LastWrite } from '../../client/session/late-work.ts';
 import { unrepeated } from '../../client/session/repeatable.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
@@ -216,6 +217,14 @@ export class Draft<T, Input> {
   dropExpiry(key: string): void {
     this.#read(key);
     this.#use(key).hasObsoleteExpiry = true;
+  }
+
+  /** What the write of a key replaces, which counts as a read. To delete a missing key replaces nothing. */
+  lastWriteOf(key: string): LastWrite | undefined {
+    this.#noteRead(key);
+    this.#read(key);
+    const { stamp, put } = this.#use(key);
+    return stamp ?? (put ? this.parts.contents.deletions.lastOf(key) : undefined);
   }
 
   isWritten(key: string): boolean {

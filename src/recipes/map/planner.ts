@@ -33,6 +33,7 @@ import type { MapParts } from './draft.ts';
 import type { Put } from './entry-writes.ts';
 import { explained } from './errors.ts';
 import { Footprint } from './footprint.ts';
+import { runLate } from './late-writes.ts';
 
 /*
  * Plans the writes of a map. Each call's function runs on the local copy of the map. A *draft* for each map involved
@@ -58,6 +59,8 @@ export interface MapWrite<Result = unknown> extends CallTerms {
   readonly put?: Put;
   /** What the first run of a transaction has used. */
   footprint?: Footprint;
+  /** The znodes that the last run of a late call has written for its work. */
+  written?: readonly string[];
   conflicts?: number;
   /** Whether the session has synced since the call was made. */
   hasSynced?: boolean;
@@ -87,6 +90,7 @@ interface MapPlan extends Plan<MapCall> {
 
 export class MapPlanner implements Planner<MapCall, void> {
   readonly mixesKeys = true;
+  readonly judgesLateCalls = true;
   readonly path: string;
   readonly clock: Clock;
   readonly markers: MarkerLocation;
@@ -109,6 +113,10 @@ export class MapPlanner implements Planner<MapCall, void> {
     const { layout } = this.#parts;
     if (key === undefined) return footprint?.turns ?? [];
     return givesWay ? [layout.queueOf(String(key)), layout.queueOf()] : [layout.queueOf(String(key))];
+  }
+
+  pathsOf({ write: { key, written, footprint } }: MapCall): readonly string[] {
+    return written ?? footprint?.written ?? [this.#parts.layout.entryOf(key as string)];
   }
 
   async read({ session, signal, lanes, isOptimistic }: Round<MapCall>): Promise<void> {
@@ -161,14 +169,18 @@ export class MapPlanner implements Planner<MapCall, void> {
       if (this.#lastWriters.get(path) === call) this.#lastWriters.delete(path);
   }
 
-  /** The functions run again only if the sync has changed what they read. */
+  /**
+   * The functions run again only if the sync has changed what they read. A late call is judged again, because it can have
+   * seen a write of its own work before that was recorded.
+   */
   async #planAfterSync(round: Round<MapCall>, before: Prepared): Promise<Next<MapCall>> {
     const { drafts } = before.attempt;
+    const isJudged = round.calls.every(({ late, write }) => late === undefined || write.hasSynced);
     for (const { write } of round.calls) write.hasSynced = true;
     await this.#catchUp(round, before.attempt);
     const { lateDeadlines } = this.#parts.contents;
     if (lateDeadlines.needsReading) await lateDeadlines.read(round.session, round.signal);
-    if (before.calls.length === round.calls.length && [...drafts.values()].every(({ isValid }) => isValid))
+    if (isJudged && before.calls.length === round.calls.length && [...drafts.values()].every(({ isValid }) => isValid))
       return this.#planOf(round, before, true);
     const prepared = this.#prepare(round);
     const [first = this.#parts, second] = prepared.attempt.drafts.keys();
@@ -190,8 +202,11 @@ export class MapPlanner implements Planner<MapCall, void> {
       if (call.isOver || stalled.has(call.key)) continue;
       const footprint = call.key === undefined ? new Footprint() : undefined;
       const hasFenceEnded = call.fence !== undefined && attempt.steps.some((step) => step === call.fence);
-      call.answer = attempt.run(call.write.body, footprint);
-      if (attempt.hasCompleted) call.check = undefined;
+      const { write, late } = call;
+      call.answer =
+        late === undefined
+          ? attempt.run(write.body, footprint)
+          : attempt.run(() => runLate(attempt, write, late), footprint ?? new Footprint());
       const isNext = !call.isOver && (footprint === undefined || this.#assignLane(round, call, footprint, included));
       if (isNext && !hasFenceEnded && !attempt.isPremature) {
         attempt.keepCall(call);

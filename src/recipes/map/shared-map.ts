@@ -421,7 +421,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const answers = new PutAnswers();
     const run = (attempt: Attempt): Result =>
       this.#synchronous(DraftTransaction.run(attempt, this.#parts, answers, repeated));
-    return this.#submit({ key: undefined, canComplete: true, body: run }, options);
+    return this.#submit({ key: undefined, body: run }, options);
   }
 
   /** Stops updating the map. Its last state remains readable. Pending and later writes reject with ABORTED. */

@@ -1,9 +1,10 @@
 import { show } from '../../base/validation/values.ts';
+import { currentWorks } from '../../client/session/late-work.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { anySignal, sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { exponential } from '../runtime/attempts.ts';
-import { fenceOfCall } from '../runtime/fence.ts';
+import { fenceOfCall, workUnder } from '../runtime/fence.ts';
 import { warnOfException } from '../runtime/warnings.ts';
 import type { Work } from './item-works.ts';
 
@@ -20,15 +21,19 @@ export function restarting(work: Work, source: object, path: string, clock: Cloc
       const [began, fence] = [clock.now(), fenceOfCall(term)];
       const [ending, loss] = [new LightSignal(), new LightSignal()];
       const ties = [anySignal([term.signal], ending), anySignal([term.lost], loss)];
+      const own = workUnder('term', fence);
+      const turn = {
+        token: fence.token,
+        signal: ending.native,
+        get lost(): AbortSignal {
+          return loss.native;
+        },
+      };
       try {
-        return await work(item, {
-          token: fence.token,
-          signal: ending.native,
-          get lost(): AbortSignal {
-            return loss.native;
-          },
-        });
+        // The term goes on after a return, and so does whatever the call has started.
+        return await own.enter(() => work(item, turn), currentWorks());
       } catch (error) {
+        own.end(true);
         if (term.signal.aborted) return;
         for (const signal of [ending, loss]) signal.abort(error);
         fence.end();

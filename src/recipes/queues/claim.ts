@@ -65,6 +65,8 @@ export class Claim implements Holder {
   readonly generation: string;
   /** Whether an attempt is counted and has not started, so that a release refunds it. */
   isPrepaid: boolean;
+  /** Whether it has ended because a znode of it was deleted. */
+  wasDeleted = false;
   readonly #znodes: HeldZnodes;
   #link: Link | undefined;
   readonly #position: number;
@@ -288,6 +290,7 @@ export class Claim implements Holder {
   }
 
   #lose(path: string, how: 'deleted' | 'released'): void {
+    this.wasDeleted ||= how === 'deleted' && !this.lost.aborted;
     this.#loss.abortWith(() => goneError(path, how));
   }
 }

@@ -1,4 +1,5 @@
 import type { Session } from '../../api/session.ts';
+import type { Works } from '../../client/session/late-work.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
@@ -11,8 +12,8 @@ export interface QueueContext {
   readonly clock: Clock;
   /** The fence of the call, if it has one. */
   readonly fence?: WriteOptions['fence'];
-  /** The check of the job that makes the call (runtime/job.ts). */
-  readonly check?: (() => void) | undefined;
+  /** The work that the call belongs to. */
+  readonly works?: Works | undefined;
 }
 
 export const markersOf = ({ parents, clock }: Omit<QueueContext, 'session'>): MarkerLocation => ({

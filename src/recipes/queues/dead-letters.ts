@@ -1,4 +1,5 @@
 import type { MultiOperation } from '../../api/operations.ts';
+import { checkLate } from '../../client/session/late-work.ts';
 import { isRefusal, synced } from '../runtime/retry.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
@@ -104,6 +105,7 @@ export const discardDeadLetter = (context: QueueContext, id: string, signal: Abo
   endDeadLetter(context, id, signal, async ({ name }, planning) => {
     const path = childPath(context.parents.deadLetters, name);
     const [stat, found] = await Promise.all([statOf(context, path, planning), linkAt(context, path, planning)]);
+    checkLate(context.works, path, stat);
     return stat === null
       ? []
       : [{ type: 'delete', path }, ...unlink(context.parents, ownLink(found, stat.czxid), path)];

@@ -15,8 +15,8 @@ import { goneError, type Hold } from '../locks/hold.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
 import type { Fence } from '../runtime/fence.ts';
-import { countWrite, registerFence } from '../runtime/fence.ts';
-import { lostJobError, runJob } from '../runtime/job.ts';
+import { countWrite, registerFence, workUnder } from '../runtime/fence.ts';
+import { runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
 import { acceptJob, delayShutdown, overdueSignal } from '../runtime/shutdown.ts';
@@ -115,6 +115,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       unseen: [{ session: context.session, count: 0 }],
       isOver: () => this.#isOver || this.#hasFailed || claim.isLost,
       isLost: () => this.#hasFailed || (lost.aborted && !this.#isOver && this.#ending === undefined),
+      wasDeleted: () => claim.wasDeleted,
       isOfJob: () => true,
       ended: this.#ended.signal,
       drain: internalsOf(context.session).drain,
@@ -178,17 +179,18 @@ export class ElementDelivery<T> implements Delivery<T> {
   }
 
   /** Runs the work on this delivery as a job. `limit` aborts `signal`, and ends the wait for the work. */
-  perform<R>(work: () => R, limit?: AbortSignal, announcesCalls = false): Promise<Awaited<R>> {
+  perform<R>(job: () => R, limit?: AbortSignal, announcesCalls = false): Promise<Awaited<R>> {
     limit?.addEventListener('abort', () => {
       this.#doubt.abort(limit.reason);
       this.untie();
     });
     const gaveUp = (reason: ZabError): void => void (this.#interruption ??= reason);
     const payer = { path: this.#claim.takenPath, announcesCalls };
-    return runJob({ session: this.#claim.context.session, fence: this.#fence, limit, gaveUp, payer }, work);
+    const work = workUnder('job', this.#fence);
+    return runJob({ session: this.#claim.context.session, work, limit, gaveUp, payer }, job);
   }
 
-  /** Ends the writes and the tied holds of a failed attempt. The claim can last longer, as during a slow backoff. */
+  /** Ends the fence and the tied holds of a failed attempt. The claim can last longer, as during a slow backoff. */
   untie(): void {
     this.#hasFailed ||= !this.#isOver;
     this.#ended.abort('the attempt has failed');
@@ -219,7 +221,8 @@ export class ElementDelivery<T> implements Delivery<T> {
     if (!Array.isArray(operations)) throw badArgument(`done takes an array of operations, not ${show(operations)}`);
     const copies = operations.map(copyOfOperation);
     const check = (): void => {
-      if (this.#hasFailed) throw lostJobError(this.#fence);
+      const what = 'the job has timed out or failed, so its operations were not applied';
+      if (this.#hasFailed) throw errorAt('ENDED_HOLD', this.#claim.takenPath, what, 'not-done');
     };
     await this.#end(() => awaitOutcome(this.#claim, this.#stop, (signal) => this.#claim.remove(copies, signal, check)));
   }

@@ -43,13 +43,9 @@ export function submitInQueue<Write extends CallTerms, Result>(
   write: Write,
   signal?: AbortSignal,
 ): Promise<Result> {
-  const { session, parents, clock, fence, check } = context;
+  const { session, parents, clock, fence } = context;
   const path = parents.entries;
-  const call = new WriteCall(
-    { isBlind: true, isBackground: true, check, ...write },
-    { clock, path },
-    { signal, fence },
-  );
+  const call = new WriteCall({ isBlind: true, isBackground: true, ...write }, { clock, path }, { signal, fence });
   return Writer.of<WriteCall<Write>>(session, `${kind.name} ${path}`, () => ({
     path,
     clock,

@@ -71,6 +71,11 @@ class Producer implements Planner<Put, Capacity> {
     return this.#queue.source;
   }
 
+  pathsOf({ write: { batch }, answer }: Put): string[] {
+    const isStored = 'value' in answer && answer.value === 'stored';
+    return isStored && batch.id !== undefined ? [indexPath(this.#queue.parents, batch.id.id)] : [];
+  }
+
   turnsOf(): string[] {
     return [queueUnder(this.#queue.parents.marks)];
   }

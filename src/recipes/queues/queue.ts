@@ -15,7 +15,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { type CallSubject, withWaitOptions } from '../runtime/call.ts';
 import type { RecipeEvents } from '../runtime/events.ts';
-import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkFence, fenceOf, type WriteOptions, worksOf } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
 import { mayHold } from '../runtime/lease.ts';
@@ -288,6 +288,9 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       const result = await delivery.perform(() => work(delivery));
       await delivery.finish();
       return result;
+    } catch (error) {
+      delivery.untie();
+      throw error;
     } finally {
       await delivery.release();
     }
@@ -521,12 +524,13 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   ): Promise<R> {
     const fence = subject.isWrite ? options?.fence : undefined;
     const checked = fenceOf(fence, this.#path);
+    const works = subject.isWrite ? worksOf(checked) : undefined;
     const whole = { clock: this.#clock, source: this.#source, path: this.#path, usage: QUEUE_USAGES.wait, ...subject };
-    return withWaitOptions(whole, options, ({ signal }, check) => {
+    return withWaitOptions(whole, options, ({ signal }) => {
       const run = async (session: Session): Promise<R> => {
         const context = await this.#part.contextIn(session, signal);
         if (checked !== undefined) checkFence(checked, session);
-        return work({ fence, check, ...context }, signal);
+        return work({ fence, works, ...context }, signal);
       };
       return inSession(this.#source, signal, run, isIdempotent);
     });

@@ -1,10 +1,11 @@
 import type { MultiOperation } from '../../api/operations.ts';
+import { checkLate } from '../../client/session/late-work.ts';
 import { hasCode } from '../runtime/retry.ts';
 import { childPath, createAndDelete, split } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { writeElement } from './element-writes.ts';
 import { forgetFailure } from './failures.ts';
-import { inspectId, unlink } from './ids.ts';
+import { indexPath, inspectId, unlink } from './ids.ts';
 
 /** Removes the element with a caller's id. Resolves to false if there is none, or if a consumer has claimed it. */
 export async function removeElement(context: QueueContext, id: string, signal: AbortSignal): Promise<boolean> {
@@ -13,6 +14,7 @@ export async function removeElement(context: QueueContext, id: string, signal: A
   const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
     const { link } = await inspectId(context, id, planning);
     if (link?.element === undefined) return [];
+    checkLate(context.works, link.element, link.index, indexPath(parents, id));
     [directory, name] = split(link.element);
     // A transaction cannot check that a znode is absent, except by creating it.
     const unclaimed = createAndDelete(childPath(parents.taken, name));

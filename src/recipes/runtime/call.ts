@@ -1,6 +1,5 @@
 import { Wait, type WaitSubject } from '../../client/kept/wait.ts';
-import { fenceOf, type WriteOptions } from './fence.ts';
-import { currentCheck } from './job.ts';
+import type { WriteOptions } from './fence.ts';
 import { acceptWrite } from './shutdown.ts';
 
 /** Describes a call of a recipe. */
@@ -9,19 +8,17 @@ export interface CallSubject extends WaitSubject {
   readonly isWrite?: boolean;
 }
 
-/** Runs `work` with the signal and timeout of a wait. A write must call `check` again before each retry. */
+/** Runs `work` with the signal and timeout of a wait. */
 export async function withWaitOptions<T>(
   subject: CallSubject,
   options: WriteOptions | undefined,
-  work: (wait: Wait, check?: () => void) => Promise<T>,
+  work: (wait: Wait) => Promise<T>,
 ): Promise<T> {
   const wait = new Wait(subject, options);
   let finished: (() => void) | undefined;
   try {
     if (subject.isWrite) finished = acceptWrite(subject.source!);
-    const check = subject.isWrite ? currentCheck(fenceOf(options?.fence, subject.path)) : undefined;
-    check?.();
-    return await work(wait, check);
+    return await work(wait);
   } catch (error) {
     throw wait.explain(error);
   } finally {

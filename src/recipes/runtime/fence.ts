@@ -10,6 +10,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import type { Drain } from '../../client/session/drain.ts';
 import { isSameSession } from '../../client/session/internals.ts';
+import { currentWorks, Work, type WorkKind, type Works } from '../../client/session/late-work.ts';
 import { MultiError } from '../../client/session/results.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { anySignal } from '../../io/async/waits.ts';
@@ -43,6 +44,8 @@ export interface Fence {
   isOver(): boolean;
   /** Whether it has ended, or its work has timed out, before its holder ended it. */
   isLost(): boolean;
+  /** Whether it was lost because another client has deleted one of its znodes. */
+  wasDeleted(): boolean;
   /** Whether it is a job, or is tied to one. */
   isOfJob(): boolean;
   /** Aborted once the hold has ended for good. */
@@ -96,20 +99,35 @@ export function fenceOf(hold: WriteOptions['fence'], path?: string): Fence | und
 export function fenceOfCall(term: { readonly token: Long }, limit?: AbortSignal): Fence & { token: Long; end(): void } {
   const [outer, over] = [fenceOf(term) as Fence, new LightSignal()];
   const { unsubscribe } = anySignal([outer.ended, limit], over);
+  let wasLost: boolean | undefined;
   const fence = {
     ...outer,
     token: fencingToken(term.token),
     isOver: () => over.aborted || outer.isOver(),
-    isLost: () => limit?.aborted || outer.isLost(),
+    isLost: (): boolean => wasLost ?? (limit?.aborted || outer.isLost()),
     isOfJob: () => true,
     ended: over.signal,
     end: (): void => {
+      wasLost ??= fence.isLost();
       over.abort('the call has ended');
       unsubscribe();
     },
   };
   registerFence(fence.token, fence);
   return fence;
+}
+
+/** Starts the work of a function under a hold. */
+export const workUnder = (kind: WorkKind, fence: Fence): Work => new Work(kind, fence.unseen[0].session, fence);
+
+/**
+ * The work that a write belongs to if it starts now. A fence says whose write it is, and so overrides the async context,
+ * which can be another caller's. Only a lock's fence leaves the job open, whose retry can have had that lock before.
+ */
+export function worksOf(fence: Fence | undefined): Works | undefined {
+  const works = currentWorks();
+  if (works === undefined || fence === undefined) return works;
+  return fence.isOfJob() || works[0].kind !== 'job' ? undefined : works.slice(0, 1);
 }
 
 export const fencedError = (path: string): ZabError =>

@@ -3,20 +3,15 @@ import { orElse, withCauses } from '../../base/util/exceptions.ts';
 import { jobs, type Payer } from '../../client/session/announcements.ts';
 import { type Drain, ShutdownError } from '../../client/session/drain.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import type { Work } from '../../client/session/late-work.ts';
 import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { until } from '../../io/async/waits.ts';
-import { errorAt } from './errors.ts';
-import type { Fence } from './fence.ts';
 
 /*
  * A *job* is one call of a queue's handler or of a schedule's function. A shutdown lets it finish, and so must not
  * refuse or abort what it uses. Every hold, wait and loop of a recipe therefore learns of a shutdown from `onShutdown`,
  * which delays the news while its *owner* is at work. The owner is the `fence` of the call, or else the job in whose
  * async context the call was made. Without an owner the news comes at once.
- *
- * The function of a job that has timed out or lost its claim can still be running beside the next attempt. The writes
- * that it starts are refused, by a check in this process each time that one is about to be sent. That costs no round
- * trip, and suffices in the job's session, where a write that was sent earlier precedes the end of the claim.
  */
 
 export interface Owner {
@@ -28,43 +23,27 @@ export interface Owner {
   readonly gaveUp?: (reason: ZabError) => void;
   /** Set for the job of a queue. */
   readonly payer?: Payer;
-  /** Throws if a write of the job must not be sent. It is set while the job's function is running. */
-  check?: (() => void) | undefined;
 }
 
 interface JobTerms extends Pick<Owner, 'gaveUp' | 'payer'> {
   readonly session: object;
-  readonly fence: Fence;
+  readonly work: Work;
   readonly limit: AbortSignal | undefined;
 }
 
 /** The job that has made the current call. It might have ended. */
 export const currentJob = (): Owner | undefined => jobs.storage.getStore() as Owner | undefined;
 
-/** The check for a write that starts now. One that names its job needs none, and can be in the context of another. */
-export const currentCheck = (fence: Fence | undefined): Owner['check'] =>
-  jobs.running === 0 || fence?.isOfJob() ? undefined : currentJob()?.check;
-
-export const lostJobError = ({ paths: [path] }: Fence): ZabError =>
-  errorAt('ENDED_HOLD', path, 'the job has timed out or lost its claim, so its write was not applied', 'not-done');
-
 /** Calls `job`, and settles as it does. Rejects with the reason of `limit` if that is aborted first. */
-export async function runJob<T>({ session, fence, limit, gaveUp, payer }: JobTerms, job: () => T): Promise<Awaited<T>> {
+export async function runJob<T>({ session, work, limit, gaveUp, payer }: JobTerms, job: () => T): Promise<Awaited<T>> {
   const { storage } = jobs;
   const over = new LightSignal();
-  /** A write that the function has not awaited is judged by the state at its return. */
-  let wasLost: boolean | undefined;
-  const check = (): void => {
-    if (wasLost ?? fence.isLost()) throw lostJobError(fence);
-  };
-  const owner: Owner = { drain: internalsOf(session).drain, signal: over.signal, gaveUp, payer, check };
+  const owner: Owner = { drain: internalsOf(session).drain, signal: over.signal, gaveUp, payer };
   const call = async (): Promise<Awaited<T>> => {
     jobs.running++;
     try {
-      return await storage.run(owner, job);
+      return await work.enter(() => storage.run(owner, job));
     } finally {
-      wasLost = fence.isLost();
-      owner.check = undefined;
       jobs.running--;
     }
   };

@@ -6,7 +6,7 @@ import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
 import { timeLimit } from '../runtime/attempts.ts';
-import { fenceOfCall } from '../runtime/fence.ts';
+import { fenceOfCall, workUnder } from '../runtime/fence.ts';
 import { isDueToShutdown, runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
@@ -64,7 +64,7 @@ export async function attemptJob(
   const signal = either?.signal ?? term.signal;
   // A job that returns after an abort has either finished or given up. It cannot have given up without a signal.
   let hasSignal = false;
-  // An attempt that has timed out must not write beside the next one, although the term goes on.
+  // The fence of an attempt ends with its timeout, although the term goes on.
   const fence = fenceOfCall(term, limit?.signal);
   const occurrence: Occurrence = {
     due,
@@ -79,16 +79,20 @@ export async function attemptJob(
     },
   };
   const ended = observerOf(clock)?.({ kind: 'run', path, due });
+  const work = workUnder('job', fence);
   let interruption: unknown;
+  let isDone = false;
   try {
     const gaveUp = (reason: unknown): void => void (interruption ??= reason);
-    await runJob({ session, fence, limit: limit?.signal, gaveUp }, () => job(occurrence, attempt));
+    await runJob({ session, work, limit: limit?.signal, gaveUp }, () => job(occurrence, attempt));
     if (interruption !== undefined) return { status: 'interrupted', error: interruption };
-    if (!signal.aborted || !(hasSignal || overdue?.aborted)) return { status: 'done' };
+    isDone = !signal.aborted || !(hasSignal || overdue?.aborted);
+    if (isDone) return { status: 'done' };
   } catch (error) {
     const isInterrupted = interruption !== undefined || isDueToShutdown(session, error);
     if (!signal.aborted) return { status: isInterrupted ? 'interrupted' : 'failed', error };
   } finally {
+    work.end(!isDone);
     fence.end();
     ended?.();
     limit?.end();

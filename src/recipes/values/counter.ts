@@ -56,7 +56,7 @@ export class Counter {
   async add(amount = 1, options?: WriteOptions): Promise<number> {
     if (!Number.isFinite(amount)) throw badArgument(`the amount must be a number, not ${show(amount)}`);
     const addition = this.#format && { format: this.#format, amount, expiry: undefined, keepsExpiry: true };
-    return submitChange(this.#source, this.#znode, (value) => value + amount, options, addition);
+    return submitChange(this.#source, this.#znode, (value) => value + amount, options, { addition });
   }
 }
 markWrites(Counter.prototype, 'add');

@@ -16,6 +16,8 @@ export type UpdateResult = Stored<unknown> | { readonly error: unknown };
 /** One write of a value. The calls in a batch can have different codecs, so only data passes between them. */
 export class PendingUpdate implements CallTerms {
   isBlind: boolean;
+  readonly isIncrement: boolean;
+  readonly addition: Addition | undefined;
   readonly isAlone: boolean = false;
   readonly bytes: number = 0;
   readonly version: number | undefined;
@@ -29,9 +31,11 @@ export class PendingUpdate implements CallTerms {
   constructor(
     readonly znode: ValueZnode<unknown>,
     readonly change: Change<unknown, unknown>,
-    readonly addition?: Addition,
+    increment?: { readonly addition: Addition | undefined },
   ) {
-    this.isBlind = addition !== undefined || typeof change !== 'function';
+    this.isIncrement = increment !== undefined;
+    this.addition = increment?.addition;
+    this.isBlind = this.addition !== undefined || typeof change !== 'function';
     if (typeof change === 'function') return;
     this.isAlone = change.version !== undefined;
     this.bytes = change.data.length;

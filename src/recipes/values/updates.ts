@@ -1,6 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
+import { checkLate, isOwnIncrement } from '../../client/session/late-work.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
@@ -24,18 +25,18 @@ const BATCH_TIMEOUT = 250;
 const USAGE: Usage = { call: 'A write of a value', takes: WRITE_OPTIONS };
 
 /**
- * Resolves to the value after an update, and otherwise to whether the data was written. An `addition` must have the
- * same effect as `change`.
+ * Resolves to the value after an update, and otherwise to whether the data was written. An `increment` says that `change`
+ * adds to a number, and has the addition with the same effect if the leader can compute that.
  */
 export function submitChange<T, Input, Result>(
   source: Session | KeptSession,
   znode: ValueZnode<T, Input>,
   change: Change<T, Input>,
   options: WriteOptions | undefined,
-  addition?: Addition,
+  increment?: { readonly addition: Addition | undefined },
 ): Promise<Result> {
   const { path, clock } = znode;
-  const update = new PendingUpdate(znode, change as Change<unknown, unknown>, addition);
+  const update = new PendingUpdate(znode, change as Change<unknown, unknown>, increment);
   const cause = (): string | undefined => update.cause ?? writer.planner.cause;
   const call = new WriteCall(update, { clock, source, path, cause }, checkOptions(USAGE, options, path));
   const writer = Writer.of(
@@ -53,6 +54,7 @@ export function submitChange<T, Input, Result>(
  * the function is called again, and that batch waits twice as long as the function took.
  */
 class Updates implements Planner<Call, Snapshot> {
+  readonly judgesLateCalls = true;
   readonly path: string;
   readonly clock: Clock;
   /** What the batch is waiting for, for the error of a timeout. */
@@ -69,6 +71,10 @@ class Updates implements Planner<Call, Snapshot> {
 
   turnsOf(): string[] {
     return [queueUnder(this.path)];
+  }
+
+  pathsOf(): string[] {
+    return [this.path];
   }
 
   read({ session, signal }: Round<Call>): Promise<Snapshot> {
@@ -112,7 +118,9 @@ class Updates implements Planner<Call, Snapshot> {
     for (const call of all) {
       if (steps.length > 0 && firstWait !== undefined && clock.now() - firstWait >= BATCH_TIMEOUT) break;
       const before = steps.at(-1)?.data;
-      let result = call.isOver ? undefined : call.write.apply(before ?? found?.data ?? null);
+      let result = call.isOver
+        ? undefined
+        : (this.#refusalOf(call, found) ?? call.write.apply(before ?? found?.data ?? null));
       if (result !== undefined && 'later' in result) {
         firstWait ??= clock.now();
         result = await this.#inTime(call, result.later);
@@ -125,6 +133,20 @@ class Updates implements Planner<Call, Snapshot> {
     const gap = steps.findIndex(({ call }) => call.isOver);
     if (gap >= 0) steps.length = gap;
     return { calls: steps.map(({ call }) => call), data: steps.at(-1)?.data };
+  }
+
+  /** Applies the rule for late work. A znode that still has its initial value has not been written. */
+  #refusalOf(call: Call, found: Snapshot | undefined): UpdateResult | undefined {
+    const { late, write } = call;
+    if (late === undefined || write.znode.isUnset(found!)) return undefined;
+    const last = { mzxid: found!.zxid, version: found!.version };
+    try {
+      if (!write.isIncrement) checkLate(late, this.path, last);
+      else if (!isOwnIncrement(late, this.path, last)) call.works = undefined;
+      return undefined;
+    } catch (error) {
+      return { error };
+    }
   }
 
   /** The result of an async function, or undefined if the batch proceeds without it. */

@@ -132,7 +132,12 @@ export class ValueZnode<T, Input = T> {
       if (!hasCode(error, 'NO_NODE')) throw error;
     });
     const found = await snapshotOf(session, this.path, signal);
-    return found.version <= 0 && this.#isInitial(found.data) ? found : undefined;
+    return this.isUnset(found) ? found : undefined;
+  }
+
+  /** Whether no value has been set. The znode can exist all the same, for the sake of its markers. */
+  isUnset({ version, data }: Snapshot): boolean {
+    return version <= 0 && this.#isInitial(data);
   }
 
   #isInitial(data: Data): boolean {

@@ -1,3 +1,5 @@
+import type Long from 'long';
+import { sleep } from '../../../src/io/async/waits.ts';
 import type { Simulator } from '../../../src/testing/simulator.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
 import type { Instance } from './caller.ts';
@@ -32,6 +34,13 @@ export class Endings {
   /** Resolves when no session of `instance`, or of any instance, is ending. */
   async over(instance?: Instance): Promise<void> {
     for (const ending of this.#all) if (ending.instance === (instance ?? ending.instance)) await ending.over;
+  }
+
+  /** Resolves when the leader has closed a session of `instance`, or after `ms` if none is ending by then. */
+  async closing(instance: Instance, id: Long, ms: number): Promise<void> {
+    const [sim, end] = [this.#sim, this.#sim.now + ms];
+    const isOpen = (): boolean => sim.leader === undefined || sim.treeOf(sim.leader).sessions.has(id);
+    while (isOpen() && (sim.now < end || this.since(instance, sim.now))) await sleep(sim.clock, 5);
   }
 
   async #end({ id, session: kept, sleep }: Instance, expires: boolean): Promise<void> {

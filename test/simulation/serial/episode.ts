@@ -1,6 +1,7 @@
 import type { Simulator } from '../../../src/testing/simulator.ts';
 import { Caller, type Instance, type Stage } from './caller.ts';
 import * as counts from './calls/counts.ts';
+import { lateWork, setZnode } from './calls/late-work.ts';
 import { inJob, lock, underLock } from './calls/locks.ts';
 import * as maps from './calls/maps.ts';
 import * as queues from './calls/queues.ts';
@@ -27,6 +28,8 @@ const ACTIONS: Record<ActionName, (caller: Caller) => Promise<unknown>> = {
   lock,
   underLock,
   inJob,
+  lateWork,
+  setZnode,
 };
 
 const ACTIONS_PER_EPISODE = 80;

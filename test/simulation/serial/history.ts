@@ -1,7 +1,7 @@
 /* A history is what the callers of the recipes have asked for and seen. It knows nothing of znodes. */
 
-/** A step on a key of a map, on a value or on a counter. Null stands for a missing key. */
-export type KeyStep = { readonly on: string } & (
+/** A step on a key of a map, on a value or on a counter. Null stands for a missing key. `work` names who makes it. */
+export type KeyStep = { readonly on: string; readonly work?: string } & (
   | { readonly op: 'get'; readonly value: string | null }
   /** A local read after a sync. It hides an expired key, but cannot delete it. */
   | { readonly op: 'peek'; readonly value: string | null }
@@ -11,6 +11,10 @@ export type KeyStep = { readonly on: string } & (
   | { readonly op: 'set'; readonly value: string; readonly ttl?: number; readonly keepTtl?: boolean }
   | { readonly op: 'expire'; readonly ttl: number }
   | { readonly op: 'delete' }
+  /** The work is lost, as far as this key is concerned. */
+  | { readonly op: 'lose' }
+  /** Whether the rule for late work has let it replace or delete the key. */
+  | { readonly op: 'may'; readonly result: boolean }
   | { readonly op: 'add'; readonly amount: number; readonly ttl?: number; readonly keepTtl?: boolean }
 );
 

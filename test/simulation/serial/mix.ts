@@ -12,7 +12,8 @@ const COUNT = [
 ] as const;
 const VALUE = ['setValue', 'updateValue', 'trySetValue', 'getValue', 'add', 'getCount'] as const;
 const QUEUE = ['put', 'putAll', 'remove', 'retry', 'consume'] as const;
-const ACTIONS = [...MAP, ...COUNT, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock', 'inJob'] as const;
+const LATE = ['lateWork', 'setZnode'] as const;
+const ACTIONS = [...MAP, ...COUNT, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock', 'inJob', ...LATE] as const;
 const TRAITS = [
   'ttl',
   'lasting',
@@ -110,6 +111,20 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
   fences: { actions: ['lock', 'set', 'set', 'peek'], maps: 1, keys: 3, lag: 'sending', pause: 20 },
   'hand-overs': { actions: ['underLock'], traits: { timeout: 0.3, abort: 0.1 }, maps: 1, lag: 'sending', pause: 5 },
   'late jobs': { actions: ['inJob'], traits: { timeout: 0.3 }, maps: 1, lag: 'sending', pause: 20 },
+  'lost work': {
+    actions: [...LATE, 'lateWork', 'lateWork', 'set', 'delete', 'transaction', 'increment', 'setCount', 'setValue'],
+    traits: { timeout: 0.05 },
+    maps: 1,
+    keys: 1,
+  },
+  'expired work': {
+    actions: [...LATE, 'set', 'setCount', 'setValue'],
+    traits: {},
+    maps: 1,
+    keys: 1,
+    consumers: 'impatient',
+    endsSessions: true,
+  },
   endings: { consumers: 'impatient', endsSessions: true },
   'ending holders': {
     actions: ['underLock', 'lock', 'set', 'put', 'consume'],

@@ -23,13 +23,18 @@ interface Element extends Put {
   readonly stage?: 'started' | 'postponed' | 'dead';
 }
 
+/** Whether anyone else has written a key since some work was lost. If that one has deleted it, `either` can count. */
+type Since = 'untouched' | 'written' | 'either';
+
 export interface State {
+  /** By key, and then by lost work. */
+  readonly losses: Readonly<Record<string, Readonly<Record<string, Since>> | undefined>>;
   readonly keys: Readonly<Record<string, Entry | undefined>>;
   /** In the order in which their puts started. */
   readonly elements: readonly Element[];
 }
 
-export const EMPTY: State = { keys: {}, elements: [] };
+export const EMPTY: State = { losses: {}, keys: {}, elements: [] };
 
 /** The states in which a call can leave `state`. There is none if its results are impossible there. */
 export function statesAfter(state: State, call: Call, clockSteps: readonly ClockStep[]): State[] {
@@ -79,9 +84,29 @@ const headOf = (elements: readonly Element[], key: string | undefined): Element 
 
 const isBlocked = (head: Element | undefined): boolean => head?.hold !== undefined || head?.stage === 'postponed';
 
+const withLosses = (state: State, key: string, losses: Record<string, Since>): State => ({
+  ...state,
+  losses: { ...state.losses, [key]: losses },
+});
+
+/** Notes for all lost work who writes a key. An increment keeps what others have written, and so does not hide that. */
+function noteWrite(state: State, step: Step): State {
+  if (step.op !== 'set' && step.op !== 'add' && step.op !== 'delete' && step.op !== 'expire') return state;
+  const [losses, isMissing] = [state.losses[step.on], state.keys[step.on] === undefined];
+  if (losses === undefined || (isMissing && step.op !== 'set' && step.op !== 'add')) return state;
+  const after = (work: string, since: Since): Since => {
+    if (work !== step.work) return 'written';
+    if (step.op !== 'add') return 'untouched';
+    return since === 'written' && isMissing ? 'either' : since;
+  };
+  const noted = Object.entries(losses).map(([work, since]) => [work, after(work, since)]);
+  return withLosses(state, step.on, Object.fromEntries(noted));
+}
+
 /** Returns false if the step is impossible. */
-function apply(state: State, step: Step, call: Call): State | false {
-  if (step.op === 'throw') return state;
+function apply(before: State, step: Step, call: Call): State | false {
+  if (step.op === 'throw') return before;
+  const state = noteWrite(before, step);
   const entry = state.keys[step.on];
   const value = entry?.value ?? null;
   switch (step.op) {
@@ -92,6 +117,12 @@ function apply(state: State, step: Step, call: Call): State | false {
       return (entry !== undefined) === step.result && state;
     case 'differs':
       return (value !== step.value || entry?.isRenewed === true) && state;
+    case 'lose':
+      return withLosses(state, step.on, { ...state.losses[step.on], [step.work!]: 'untouched' });
+    case 'may': {
+      const since = state.losses[step.on]?.[step.work!] ?? 'untouched';
+      return (step.result ? since !== 'written' || entry === undefined : since !== 'untouched') && state;
+    }
     case 'add':
     case 'set': {
       const lifetime = step.keepTtl && entry ? entry.lifetime : lifetimeOf(call, step.ttl);
@@ -185,7 +216,7 @@ function goesFirst(a: Element, b: Element, isListedFirst: boolean, take: Call): 
 }
 
 /** A state as text, which differs for states that behave differently. */
-export function textOf({ keys, elements }: State): string {
+export function textOf({ losses, keys, elements }: State): string {
   const parts: string[] = [];
   for (const [key, entry] of Object.entries(keys)) {
     if (entry === undefined) continue;
@@ -193,6 +224,8 @@ export function textOf({ keys, elements }: State): string {
     const expiry = lifetime ? ` for ${lifetime.ms} ms from #${lifetime.since.start}` : '';
     parts.push(`${key}=${value}${isRenewed ? ' renewed' : ''}${expiry}`);
   }
+  for (const [key, ofKey] of Object.entries(losses))
+    for (const [work, since] of Object.entries(ofKey!)) parts.push(`${key} ${since} since ${work}`);
   parts.sort();
   for (const { queue, value, id, orderingKey, stage, call, hold } of elements) {
     const ofKey = orderingKey === undefined ? '' : ` of ${orderingKey} ${stage ?? `from #${call.start}`}`;

@@ -38,6 +38,9 @@ const put = (value: string, more: Partial<Put> & { result?: boolean } = {}): Ste
 });
 const take = (value: string, inOrder = true): Step => ({ op: 'take', on: 'q', value, hold: value, inOrder });
 const done = (hold: string): Step => ({ op: 'done', on: 'q', hold });
+const may = (result: boolean): Step => ({ op: 'may', on: 'k', work: 'w', result });
+const LOSE: Step = { op: 'lose', on: 'k', work: 'w' };
+const OWN_SET: Step = { op: 'set', on: 'k', work: 'w', value: 'late' };
 const THROW: Step = { op: 'throw' };
 const EMPTY: Step = { op: 'empty', on: 'q' };
 const LEASE = at(0, set('x', { ttl: 100 }));
@@ -49,6 +52,11 @@ const CASES: Record<string, (isRight: boolean) => Call[]> = {
     call(0, 1, set('x'), { outcome: 'not-done' }),
     at(2, get(ok ? null : 'x')),
   ],
+  'lost work replaces only what is older than its loss': (ok) =>
+    inTurn(...(ok ? [set('x'), LOSE] : [LOSE, set('x')]), [may(true), OWN_SET]),
+  'lost work is refused only after the write of another': (ok) => inTurn(LOSE, ok ? set('x') : OWN_SET, may(false)),
+  'an increment of lost work hides no write of another': (ok) =>
+    inTurn(LOSE, ok ? get(null) : add(1), { ...add(1), work: 'w' }, may(true)),
   'an unknown call happens at most once, however late': (ok) => [
     call(0, Infinity, add(1)),
     at(2, get(null)),

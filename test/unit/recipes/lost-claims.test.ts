@@ -1,4 +1,3 @@
-import { AsyncResource } from 'node:async_hooks';
 import { describe, expect, it } from 'vitest';
 import {
   Barrier,
@@ -7,10 +6,8 @@ import {
   Lock,
   MultiLock,
   Queue,
-  Schedule,
   Semaphore,
   SharedMap,
-  SharedValue,
   text,
 } from 'zab-ensemble/recipes';
 import { detached } from '../../../src/base/util/detached.ts';
@@ -18,7 +15,7 @@ import { sleep } from '../../../src/io/async/waits.ts';
 import { aborted } from './activities.ts';
 import { countCalls, PATH, QueueBed } from './queue-bed.ts';
 
-/* Work that has lost its claim or its lock. work-endings.long.test.ts has a late write of every recipe. */
+/* Work that has lost its claim or its lock. late-work.test.ts has the rule for its writes. */
 
 const bed = new QueueBed(3);
 const { run } = bed;
@@ -56,34 +53,7 @@ async function start(handler: Handler, options = {}) {
   return { status, queue, result: result! };
 }
 
-describe('a write in the context of a job', () => {
-  it('is refused after the timeout, also while no other job runs', async () => {
-    const { result } = await start((status) => pause(2000).then(() => status.set('order', 'late')), { timeout: 500 });
-    await expect(run(result)).rejects.toMatchObject({
-      code: 'ENDED_HOLD',
-      outcome: 'not-done',
-      message: expect.stringContaining('the job has timed out or lost its claim'),
-    });
-    expect(await stored()).toBeUndefined();
-  });
-
-  it.each<[string, Handler]>([
-    ['map', (status) => status.set('order', 'late')],
-    ['barrier', () => new Barrier(node().session, '/status/order').set()],
-    ['queue', () => new Queue(node().session, '/other', { codec: text }).remove('id')],
-  ])('to a %s is not repeated in the next session', async (_, write) => {
-    const { result } = await start((status, job) => pause(1000).then(() => outcomeOf(write(status, job) as never)));
-    await expire();
-    expect([await run(result), await stored()]).toEqual(['ENDED_HOLD', undefined]);
-  });
-
-  it('is refused if its function is still running at the timeout', async () => {
-    const slow = () => pause(1000).then(() => 'late');
-    const value = () => new SharedValue(node().session, '/status/order', { codec: text, initial: '' });
-    const { result } = await start(() => outcomeOf(value().update(slow)), { timeout: 500 });
-    expect([await run(result), await stored()]).toEqual(['ENDED_HOLD', undefined]);
-  });
-
+describe('the completion of a job', () => {
   it.each<[string, Handler]>([
     ['tx.done', (status, job) => status.transaction((tx) => [tx.set('order', 'late'), tx.done(job)])],
     ['done', (_, job) => job.done([{ type: 'create', path: '/status/order' }])],
@@ -158,7 +128,7 @@ describe('beside a job that has timed out', () => {
   it.each<[string, Handler]>([
     ['tx.done', (status, job) => status.transaction((tx) => [tx.set('order', 'paid'), tx.done(job)])],
     ['its fence', (status, job) => status.set('order', 'paid', { fence: job })],
-    ['the fence of a barrier', (_, job) => new Barrier(node().session, '/status/order').set({ fence: job })],
+    ['the fence of a barrier', (_, job) => new Barrier(node().session, '/status/order').remove({ fence: job })],
     [
       'a tied lock',
       (status, job) =>
@@ -166,55 +136,18 @@ describe('beside a job that has timed out', () => {
     ],
   ])('another job that a limiter runs in its context writes if it is named by %s', async (_, write) => {
     const limiter = serialLimiter();
-    const { status, queue } = await start(() => limiter.add(() => pause(1000)).then(() => pause(5000)), {
+    const queue = new Queue(node().session, '/healthy', { codec: text });
+    const { status } = await start(() => limiter.add(() => pause(1000)).then(() => pause(5000)), {
       timeout: 500,
     });
-    await run(queue.put('healthy'));
+    await bed.sim.advance(600);
+    await run(Promise.all([queue.put('healthy'), status.set('other', 'newer'), status.set('order', 'newer')]));
     const healthy = queue.run((job) =>
       limiter.add(async () => [await outcomeOf(status.set('other', '')), await outcomeOf(write(status, job) as never)]),
     );
     expect(await run(healthy)).toEqual(['ENDED_HOLD', 'applied']);
-    expect(await stored()).toBeDefined();
+    expect(await stored()).not.toBe('newer');
   });
-
-  it('its write is refused even under a lock that it has acquired since', async () => {
-    const late: Handler = (status) =>
-      new Lock(node().session, '/lock').run((fence) => status.set('order', 'late', { fence }));
-    const { result } = await start((status, job) => pause(1000).then(() => late(status, job)), { timeout: 500 });
-    expect([await run(outcomeOf(result)), await stored()]).toEqual(['ENDED_HOLD', undefined]);
-  });
-
-  it.each<[string, (map: SharedMap<string>, key: string, value: string) => Promise<unknown>]>([
-    ['set', (map, key, value) => map.set(key, value)],
-    ['transaction', (map, key, value) => map.transaction((tx) => tx.set(key, value))],
-  ])('a %s that would share its transaction is applied', async (_, store) => {
-    let write!: () => Promise<unknown>;
-    const { status } = await start(
-      (own) => {
-        write = AsyncResource.bind(() => store(own, 'late', 'late'));
-        return pause(5000);
-      },
-      { timeout: 500 },
-    );
-    await bed.sim.advance(1000);
-    const outcomes = Promise.all([write(), store(status, 'order', 'paid')].map(outcomeOf));
-    expect(await run(outcomes)).toEqual(['ENDED_HOLD', 'applied']);
-    expect([...status]).toEqual([['order', 'paid']]);
-  });
-});
-
-it('a scheduled run that has timed out cannot overwrite the next', async () => {
-  const status = await run(SharedMap.open(node(), '/status', { codec: text }));
-  const outcomes: unknown[] = [];
-  new Schedule(node().session, '/runs', { every: 60_000, attempts: 2, timeout: 500, backoff: () => 0 })
-    .on('failed', () => {})
-    .run(async (_, attempt) => {
-      if (attempt === 1) await pause(2000);
-      outcomes.push(await outcomeOf(status.set('order', `attempt ${attempt}`)));
-    })
-    .catch(() => {});
-  await bed.sim.until(() => outcomes.length === 2, 70_000);
-  expect([outcomes, await stored()]).toEqual([['applied', 'ENDED_HOLD'], 'attempt 2']);
 });
 
 describe.each([

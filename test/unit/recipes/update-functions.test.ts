@@ -150,18 +150,56 @@ test.each(Object.entries(WRITES))('%s inside a function fails itself and the cal
   const before = await node.sync();
   const inner: Promise<unknown>[] = [];
   const change = () => inner.push(write().catch((error) => error));
-  const later = async () => (await null) ?? change();
   const calls = [
     () => map.update('a', change),
     () => map.transaction((tx) => tx.set('a', change())),
     () => value.update(change),
-    () => value.update(later),
-    () => value.update(() => later()),
+    () => value.update(async () => change()),
   ];
   const refusal = { code: 'BAD_ARGUMENTS', outcome: 'not-done', message: expect.stringContaining('tx.put') };
   for (const call of calls) await expect(call()).rejects.toMatchObject(refusal);
   expect(await Promise.all(inner)).toMatchObject(calls.map(() => refusal));
   expect(await node.sync()).toEqual(before);
+});
+
+describe('a write after the first await of a function', () => {
+  const countOf = () => new Counter(node.session, pathOf());
+  const numberOf = () => new SharedValue(node.session, pathOf(), { codec: int, initial: 0 });
+
+  test('is applied, and so is the update', async () => {
+    const [value, calls] = [numberOf(), countOf()];
+    expect(await value.update(async (old) => (await null) ?? old + 10 * (await calls.add()))).toBe(10);
+    expect([(await value.get()).value, await calls.get()]).toEqual([10, 1]);
+  });
+
+  test('is not repeated after a conflict, which fails the update', async () => {
+    const [value, calls] = [numberOf(), countOf()];
+    const updating = value.update(async (old) => {
+      await null;
+      await Promise.all([calls.add(), value.set(7)]);
+      return old + 1;
+    });
+    await expect(updating).rejects.toMatchObject({
+      code: 'BAD_ARGUMENTS',
+      outcome: 'not-done',
+      message: expect.stringContaining('cannot be repeated, because its function has called add'),
+    });
+    expect([(await value.get()).value, await calls.get()]).toEqual([7, 1]);
+  });
+
+  test('does not fail an update whose earlier run has written nothing', async () => {
+    const [value, calls] = [numberOf(), countOf()];
+    const [started, changed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const updating = value.update(async (old) => {
+      started.resolve();
+      await changed.promise;
+      return old === 0 ? 1 : old + (await calls.add());
+    });
+    await started.promise;
+    await value.set(7);
+    changed.resolve();
+    expect([await updating, await calls.get()]).toEqual([8, 1]);
+  });
 });
 
 test('writes beside and after a function, and its reads and ids, are not refused', async () => {

@@ -3,7 +3,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { EnsembleNode } from 'zab-ensemble';
 import * as recipes from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
-import { detached } from '../../../src/base/util/detached.ts';
 import type { Simulator } from '../../../src/testing/simulator.ts';
 
 /* Crosses every kind of work with every recipe inside it and every way to end. The manual's table has the outcomes. */
@@ -47,8 +46,7 @@ const started = (loop: (start: () => void) => Promise<unknown>) =>
 
 async function filled(session: Source, path: string) {
   const queue = new Queue(session, path, { codec });
-  // A job that has timed out could not put the element.
-  return detached(() => queue.put('a')).then(() => queue);
+  return queue.put('a').then(() => queue);
 }
 
 const TAKES: Record<string, Use> = {
@@ -75,12 +73,8 @@ const WRITES: Record<string, Use> = {
   CountdownLatch: (session, path, options) => new recipes.CountdownLatch(session, path, 2).countDown(options),
 };
 
-const UNFENCED: Record<string, Use> = {
-  ...WRITES,
-  IdAllocator: (session, path) => new recipes.IdAllocator(session, path).next(),
-};
-
 const OTHERS: Record<string, Use> = {
+  IdAllocator: (session, path) => new recipes.IdAllocator(session, path).next(),
   DoubleBarrier: (session, path) => new recipes.DoubleBarrier(session, path, 1).run(() => {}),
   Group: (session, path) => new recipes.Group(session, path).join('a').ready(),
   Registration: (session, path) => new recipes.Registration(session, path).ready(),
@@ -150,9 +144,8 @@ async function useRecipes(session: Source, work: recipes.Term) {
       ...[tied, untied].map((holds) => common(holds.map(([name, hold]) => [name, stateOf(hold)]))),
       attempt({ ...HOLDS, ...TAKES }, {}, 'granted'),
       attempt(WRITES, { fence: work }, 'applied'),
-      attempt(UNFENCED, {}, 'applied'),
       attempt(HOLDS, { fence: work }, 'granted'),
-      attempt(OTHERS, {}, 'applied'),
+      attempt({ ...WRITES, ...OTHERS }, {}, 'applied'),
     ]);
   return { look, tied: tied.map(([, hold]) => hold) };
 }

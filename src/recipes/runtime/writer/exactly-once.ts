@@ -1,3 +1,4 @@
+import type Long from 'long';
 import type { MultiOperation, MultiResult } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
@@ -28,6 +29,8 @@ export interface Conditions extends SendOptions {
   readonly increments?: number | undefined;
   /** The path of the claim to announce. */
   readonly payer?: string;
+  /** Gets the zxid of the transaction, which after a lost reply takes a read and can stay unknown. */
+  readonly applied?: ((zxid: Long | undefined) => void) | undefined;
 }
 
 const LAST_VERSION = 2 ** 31 - 1;
@@ -85,7 +88,7 @@ async function execute(
   session: Session,
   mark: Marker,
   operations: readonly MultiOperation[],
-  { signal, fences = [], sections = [], increments = 0, verify, sending, payer }: Conditions,
+  { signal, fences = [], sections = [], increments = 0, verify, sending, payer, applied }: Conditions,
 ): Promise<Verdict> {
   const guards = guardsOf(fences);
   const manifest = sections.length > 1 || increments > 0 ? manifestOf(sections) : null;
@@ -125,6 +128,8 @@ async function execute(
   }
   mark.version++;
   if (objection !== undefined && counted !== undefined) throw objection;
+  if (counted?.type === 'setData') applied?.(counted.stat.mzxid);
+  else applied?.((await statAt(session, mark.path, signal).catch(() => null))?.mzxid);
   const isWhole = manifest === null || (counted?.type === 'setData' && counted.stat.dataLength === manifest.length);
   if (isWhole && objection === undefined) return ALL_APPLIED;
   // The replica of this process has the marker already, unless it is still catching up.

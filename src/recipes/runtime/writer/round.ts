@@ -9,6 +9,7 @@ import { inSession } from '../in-session.ts';
 import { hasCode, isRefusal, synced } from '../retry.ts';
 import { CONFLICT, compareAndSet } from './compare-and-set.ts';
 import type { Lane } from './lane.ts';
+import { markLate, recordCalls, turnsLate } from './late-writes.ts';
 import type { Latency } from './latency.ts';
 import type { Next, Plan, Refusal } from './plan.ts';
 import { PlanTransaction, type TransactionTerms } from './transaction.ts';
@@ -38,6 +39,8 @@ export interface Planner<Call extends WriteCall, State = unknown> extends Transa
   source(): Session | KeptSession;
   /** The wait queues of the sessions that contend for what a call reads. */
   turnsOf?(call: Call): readonly string[];
+  /** The znodes that an applied call has written, as far as its work might later replace them. */
+  pathsOf?(call: Call): readonly string[];
   /** A blind round reads only after a sync. */
   read?(round: Round<Call>): Promise<State> | undefined;
   /**
@@ -234,6 +237,7 @@ export class Round<Call extends WriteCall> {
       const transaction = new PlanTransaction(this.session, this.#planner, plan, this.#sending);
       try {
         await transaction.outcome;
+        recordCalls(this.#planner, this.session, calls, transaction.zxid);
         await plan.applied?.(transaction.results);
       } catch (error) {
         if (transaction.state !== 'refused')
@@ -241,7 +245,7 @@ export class Round<Call extends WriteCall> {
             calls.filter(({ mayBeApplied }) => mayBeApplied),
             error,
           );
-        if (transaction.isAborted) return undefined;
+        if (transaction.isAborted || calls.some((call) => turnsLate(this.#planner, call))) return undefined;
         if (!isRefusal(error) || plan.refused === undefined) throw error;
         return plan.refused(
           error,
@@ -278,7 +282,9 @@ export class Round<Call extends WriteCall> {
       for (let call = lane.first, next = call; call !== undefined; call = next) {
         next = call.next;
         if (calls[0]?.isAlone) return calls;
+        if (turnsLate(this.#planner, call)) markLate(this.#planner, call);
         if (calls.length >= limit || (call.isAlone && calls.length > 0)) break;
+        if (this.isOptimistic ? call.late !== undefined : calls.length > 0 && call.late !== calls[0].late) break;
         if (this.isBlind && !call.write.isBlind) {
           // Increments join the round of an update behind them, which would otherwise wait for theirs.
           if (calls[start]?.write.addition !== undefined) calls.splice(start)[0].write.isBlind = false;
@@ -300,10 +306,10 @@ export class Round<Call extends WriteCall> {
 const needsAdvance = (call: WriteCall | undefined, error: unknown): boolean =>
   call?.payer !== undefined && !call.isAnnounced && isRefusal(error) && hasCode(error, 'QUOTA_EXCEEDED');
 
-/** Rejects a call whose job or fence is known to have ended. */
+/** Rejects a call whose check fails, or whose fence is known to have ended. */
 function mayWrite(call: WriteCall, session: Session): boolean {
   try {
-    if (!call.write.canComplete) call.check?.();
+    call.write.check?.();
     if (call.fence !== undefined) checkFence(call.fence, session);
     return true;
   } catch (error) {

@@ -1,3 +1,4 @@
+import type Long from 'long';
 import type { MultiResult } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
@@ -6,9 +7,11 @@ import { isLive } from '../../../client/kept/session-state.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
 import type { Verdict } from '../../../tree/sections.ts';
+import { refusal } from '../errors.ts';
 import { isRefusal } from '../retry.ts';
 import { atMostOnce } from './at-most-once.ts';
 import { exactlyOnce } from './exactly-once.ts';
+import { turnsLate } from './late-writes.ts';
 import type { MarkerLocation } from './markers.ts';
 import type { Plan, Refusal, Section } from './plan.ts';
 import type { TransactionState, WriteCall } from './write-call.ts';
@@ -37,6 +40,8 @@ export interface TransactionTerms {
   readonly clock: Clock;
   /** Without markers a lost reply fails the calls, and a plan can have neither fences nor sections. */
   readonly markers?: MarkerLocation;
+  /** Whether the recipe applies the rule for late work to each call that is `late`. Otherwise no call replaces a value. */
+  readonly judgesLateCalls?: boolean;
 }
 
 export class PlanTransaction<Call extends WriteCall> {
@@ -46,6 +51,8 @@ export class PlanTransaction<Call extends WriteCall> {
   /** Whether a section or an increment was refused. */
   isPartial = false;
   results: readonly MultiResult[] = [];
+  /** Set once it is applied, if any of its calls belongs to work. */
+  zxid: Long | undefined;
   #state: TransactionState = 'planned';
   readonly #session: Session;
   readonly #terms: TransactionTerms;
@@ -98,13 +105,19 @@ export class PlanTransaction<Call extends WriteCall> {
       for (const section of sections) section.sent?.(this.#outcomeOf(section));
     };
     const verify = (): void => {
-      for (const { check } of calls) check?.();
+      for (const call of calls) {
+        call.write.check?.();
+        if (turnsLate(this.#terms, call)) throw refusal('ENDED_HOLD', 'the work was lost after its write was planned');
+      }
       verifyPlan?.();
     };
     const lengths = sections.map((section) => section.operations.length);
     const payer = calls[0]?.isAnnounced ? calls[0].payer : undefined;
     const increments = plan.increments?.length;
-    const conditions = { payer, signal, incarnation, fences, sections: lengths, increments, verify, sending };
+    const applied = calls.some(({ works }) => works !== undefined)
+      ? (zxid?: Long) => void (this.zxid = zxid)
+      : undefined;
+    const conditions = { payer, signal, incarnation, fences, sections: lengths, increments, verify, sending, applied };
     try {
       if (markers === undefined) this.results = await atMostOnce(this.#session, operations, conditions);
       else this.#accept(await exactlyOnce(this.#session, markers, operations, conditions), plan);

@@ -3,10 +3,10 @@ import { ZabError } from '../../../base/model/errors.ts';
 import { explainAbort, Wait, type WaitSubject } from '../../../client/kept/wait.ts';
 import { currentPayer } from '../../../client/session/announcements.ts';
 import { abortError } from '../../../client/session/calls.ts';
+import type { Works } from '../../../client/session/late-work.ts';
 import { type Abortable, listenToAbort, onAbort, unlistenToAbort } from '../../../io/async/abort.ts';
 import type { IncrementTerms } from '../../../tree/increments.ts';
-import { countWrite, type Fence, fencedError, fenceOf, type WriteOptions } from '../fence.ts';
-import { currentCheck } from '../job.ts';
+import { countWrite, type Fence, fencedError, fenceOf, type WriteOptions, worksOf } from '../fence.ts';
 import type { Key } from './lane.ts';
 import type { PendingWrites } from './pending-writes.ts';
 
@@ -31,13 +31,11 @@ export interface CallTerms {
   readonly addition?: Addition | undefined;
   /** Whether the call needs a transaction of its own. */
   readonly isAlone?: boolean;
-  /** Whether its function can name its job, by completing it. The call is then checked only after that has run. */
-  readonly canComplete?: boolean;
   /** The size of its data, if that is known. */
   readonly bytes?: number;
   /** Set if a shutdown need not wait for the call, or already waits for its caller. */
   readonly isBackground?: boolean;
-  /** Throws if a background call must not be sent any more. Other calls have the check of their job. */
+  /** Throws if a background call must not be sent any more. */
   readonly check?: (() => void) | undefined;
 }
 
@@ -45,7 +43,10 @@ export interface CallTerms {
 export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable {
   readonly result: Promise<unknown>;
   readonly fence: Fence | undefined;
-  check: CallTerms['check'];
+  /** The work that the call belongs to. It is undefined once the rule for late work cannot concern the call. */
+  works: Works | undefined;
+  /** The same work, once that is lost and the planner must judge the call. */
+  late: Works | undefined;
   /** The path of the claim of the job that makes the call, and whether the leader is told of that. */
   readonly payer: string | undefined;
   isAnnounced = false;
@@ -84,7 +85,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     options?: WriteOptions,
   ) {
     this.fence = fenceOf(options?.fence, subject.path);
-    this.check = write.isBackground ? write.check : currentCheck(this.fence);
+    this.works = write.isBackground ? undefined : worksOf(this.fence);
     this.payer = write.isBackground ? undefined : (this.fence?.payer ?? currentPayer()?.path);
     this.key = write.key;
     this.isAlone = write.isAlone === true;

@@ -14,6 +14,7 @@ import { checkOptions } from '../../../client/session/call-options.ts';
 import { overloaded, untilAborted } from '../../../client/session/calls.ts';
 import { copyOfData } from '../../../client/session/copies.ts';
 import { signalOf, withDeadline } from '../../../client/session/deadline.ts';
+import { currentWorks, inWorks } from '../../../client/session/late-work.ts';
 import type { GuardedEmitter } from '../../../client/session/listeners.ts';
 import { refusedWrite } from '../../../client/session/repeatable.ts';
 import { SESSION_WRITES, USAGES } from '../../../client/session/usages.ts';
@@ -202,7 +203,9 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
       const options = withDeadline(copies[optionsAt] as CallOptions | undefined, this.#sessions.clock, this);
       copies[optionsAt] = options;
       const finished = isWrite ? this.#sessions.drain.enterWrite() : undefined;
-      const call = (session: Session): Promise<unknown> => Reflect.apply(session[name], session, copies);
+      const works = currentWorks();
+      const call = (session: Session): Promise<unknown> =>
+        inWorks(works, () => Reflect.apply(session[name], session, copies));
       return this.#whenOpen(call, options?.signal).finally(finished);
     };
     return ((...args: unknown[]) =>

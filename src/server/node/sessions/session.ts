@@ -5,7 +5,7 @@ import type { Watcher } from '../../../api/watches.ts';
 import { Err, Op, Perms } from '../../../base/model/codes.ts';
 import { withoutStack, ZabError } from '../../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Request, Stat, SyncRequest, Txn } from '../../../base/model/records.ts';
-import { frozenLong, frozenZxid } from '../../../base/model/zxid.ts';
+import { frozenLong, frozenZxid, ZXID_NONE } from '../../../base/model/zxid.ts';
 import { octetsFromBytes, octetsFromText } from '../../../base/util/bytes.ts';
 import type { MemoryAccount } from '../../../base/util/memory-account.ts';
 import type { Access } from '../../../client/session/access.ts';
@@ -105,6 +105,8 @@ export class LocalSession extends BaseSession {
   readonly #failover: Failover | null;
   #auth: readonly Id[] = [IN_PROCESS];
   #lastCxid: number;
+  /** The tree's zxid when the session was last connected. */
+  #connectedUntil: Long = ZXID_NONE;
 
   /** The first request gets the cxid after `lastCxid`. */
   constructor(
@@ -151,6 +153,10 @@ export class LocalSession extends BaseSession {
 
   get lastZxid(): Long {
     return frozenZxid(this.#host.control.tree.lastZxid);
+  }
+
+  protected override get liveZxid(): Long {
+    return this.currentState === 'connected' ? this.lastZxid : this.#connectedUntil;
   }
 
   /** The number of calls that are not settled yet. */
@@ -613,7 +619,7 @@ export class LocalSession extends BaseSession {
   /** Changes the state and fails all pending calls, or leaves them pending if `errorOf` is null. */
   #setState(state: SessionState, errorOf: ((call: Call) => Error) | null): void {
     const before = this.currentState;
-    if (before === 'connected') this.suspendedAt = this.#host.clock.now();
+    if (before === 'connected') [this.suspendedAt, this.#connectedUntil] = [this.#host.clock.now(), this.lastZxid];
     this.currentState = state;
     if (errorOf !== null) {
       this.ending = null;

@@ -75,8 +75,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a job may return when its signal is aborted, with its work unfinished',
     rule: 'outcomesAtMostOnce',
     file: 'src/recipes/schedules/attempt.ts',
-    find: "if (!signal.aborted || !(hasSignal || overdue?.aborted)) return { status: 'done' };",
-    replace: "return { status: 'done' };",
+    find: '!signal.aborted || !(hasSignal || overdue?.aborted);',
+    replace: 'true;',
     seeds: 10,
   },
   {

@@ -1,0 +1,26 @@
+import { checkLate, isOwnIncrement, type Works } from '../../client/session/late-work.ts';
+import type { Attempt } from './attempt.ts';
+import type { MapWrite } from './planner.ts';
+
+/**
+ * Runs the function of a late call, and applies the rule for late work to the keys that it has written. Those count as
+ * read, so the transaction fails if one is written meanwhile. The attempt must record the call's footprint.
+ */
+export function runLate(attempt: Attempt, write: MapWrite, works: Works): unknown {
+  write.written = [];
+  const result = write.body(attempt);
+  // A completion is a fence: it shows that the call is a healthy job's, whatever its async context is.
+  if (attempt.hasCompleted) return result;
+  const paths = new Set(attempt.footprint!.written);
+  for (const [{ layout }, draft] of attempt.drafts) {
+    for (const path of paths) {
+      const key = layout.entryAt(path);
+      if (key === undefined || layout.entryOf(key) !== path) continue;
+      const last = draft.lastWriteOf(key);
+      if (write.addition === undefined) checkLate(works, path, last);
+      else if (!isOwnIncrement(works, path, last)) return result;
+    }
+  }
+  write.written = [...paths];
+  return result;
+}
