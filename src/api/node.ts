@@ -85,7 +85,10 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
   readonly epoch: number;
   /** Whether the replica is part of a working quorum and accepts requests. */
   readonly serving: boolean;
-  /** Synchronous reads of the local replica. They need no session and are not subject to ACLs. */
+  /**
+   * Synchronous reads of the local replica. They need no session and are not subject to ACLs. Once {@link closed} has
+   * rejected, the reads of znodes throw NODE_STOPPED.
+   */
   readonly tree: TreeReader;
   /**
    * A kept session with `transparentFailover`, for writes and for recipes. It is opened on first use, and replaced when

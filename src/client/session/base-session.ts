@@ -155,6 +155,10 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       clock: options.clock,
       random: options.random,
       closing: this.closeCalled.signal,
+      loss: () =>
+        this.isFinal && !this.closeCalled.signal.aborted && this.endReason !== DETACHED
+          ? this.endError('not-done', '')
+          : undefined,
       drain: options.drain,
       retainsCalls: options.transparentFailover,
       logger: options.logger,

@@ -20,6 +20,10 @@ export interface SessionInternals {
   readonly random: Random;
   /** Aborted when `close()` is called, which is before any other client can see its effect. */
   readonly closing: AbortSignal;
+  /** Why the session has ended, unless the application has closed or detached it. */
+  loss(): Error | undefined;
+  /** Aborted with the error of a replica that has failed, after its last event. Only a node has it. */
+  readonly failure?: AbortSignal;
   /** Whether calls wait while the session is suspended (`transparentFailover`). */
   readonly retainsCalls?: boolean;
   /** Ends the recipes on this session when its node shuts down. A network session has none. */

@@ -53,6 +53,7 @@ function undefinedIfValid(path: string): undefined {
  */
 export class TreeView implements Omit<TreeReader, 'reached'> {
   readonly #source: { readonly tree: ZnodeTree };
+  #refusal: (() => Error) | null = null;
 
   constructor(source: { readonly tree: ZnodeTree }) {
     this.#source = source;
@@ -66,30 +67,40 @@ export class TreeView implements Omit<TreeReader, 'reached'> {
     return this.#source.tree.nodeCount;
   }
 
+  get #tree(): ZnodeTree {
+    if (this.#refusal !== null) throw this.#refusal();
+    return this.#source.tree;
+  }
+
+  /** Makes the reads of znodes throw from now on. */
+  refuseReads(errorOf: () => Error): void {
+    this.#refusal = errorOf;
+  }
+
   // A path is validated only if the lookup misses, because an existing znode always has a valid path.
 
   getData(path: string): ZnodeData | undefined {
-    return this.#source.tree.getData(path) ?? undefinedIfValid(path);
+    return this.#tree.getData(path) ?? undefinedIfValid(path);
   }
 
   exists(path: string): ReturnType<ZnodeTree['exists']> {
-    return this.#source.tree.exists(path) ?? undefinedIfValid(path);
+    return this.#tree.exists(path) ?? undefinedIfValid(path);
   }
 
   getChildren(path: string): string[] | undefined {
-    return this.#source.tree.getChildren(path) ?? undefinedIfValid(path);
+    return this.#tree.getChildren(path) ?? undefinedIfValid(path);
   }
 
   getAcl(path: string): ReturnType<ZnodeTree['getAcl']> {
-    return this.#source.tree.getAcl(path) ?? undefinedIfValid(path);
+    return this.#tree.getAcl(path) ?? undefinedIfValid(path);
   }
 
   getAllChildrenNumber(path: string): number | undefined {
-    return this.#source.tree.getAllChildrenNumber(path) ?? undefinedIfValid(path);
+    return this.#tree.getAllChildrenNumber(path) ?? undefinedIfValid(path);
   }
 
   walk(path: string): Iterable<[path: string, node: ZnodeData]> {
-    const { tree } = this.#source;
+    const tree = this.#tree;
     if (!tree.has(path)) undefinedIfValid(path);
     return tree.walk(path);
   }

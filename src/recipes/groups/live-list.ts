@@ -10,6 +10,7 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
 import type { RecipeEvents } from '../runtime/events.ts';
+import { lossOf, lostError } from '../runtime/loss.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -31,6 +32,8 @@ export interface LiveListEvents<Item> extends RecipeEvents {
 
 /**
  * The children of a znode, cached in memory and kept up to date. With a `KeptSession` it resumes in the next session.
+ * If it can never be current again, as after the expiry of a plain session or the failure of the replica, its reads
+ * throw with the code of that cause.
  */
 export abstract class LiveList<Item extends { readonly id: string }>
   extends GuardedEmitter<LiveListEvents<Item>>
@@ -46,6 +49,8 @@ export abstract class LiveList<Item extends { readonly id: string }>
   readonly #source: Session | KeptSession;
   /** Why the last attempt to read the list failed. */
   #failure: unknown;
+  /** Why the list is lost (runtime/loss.ts), if it is. */
+  #loss: unknown;
   #session: Session | undefined;
   #items: readonly Item[] = [];
   #isLoaded = false;
@@ -68,8 +73,9 @@ export abstract class LiveList<Item extends { readonly id: string }>
    */
   protected abstract read(name: string, znode: ZnodeData): Item | undefined;
 
-  /** The list as last read. Throws NOT_LOADED before the first read. */
+  /** The list as last read. Throws NOT_LOADED before the first read, and the cause if it can never be current again. */
   protected get items(): readonly Item[] {
+    if (this.#loss !== undefined) throw lostError('list', this.folder, this.#loss);
     if (this.#isLoaded) return this.#items;
     throw errorAt('NOT_LOADED', this.folder, 'the list has not loaded yet: await its `ready()` first');
   }
@@ -143,6 +149,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
       },
     });
     this.#isComplete = false;
+    if (!signal.aborted) this.#loss = lossOf(source, reason);
     this.#waiters.end(signal.aborted ? refusal('ABORTED', `the list of ${this.folder} was closed`) : reason);
   }
 

@@ -9,14 +9,16 @@ import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeWrite } from '../../tree/tree.ts';
-import type { TreeMirror } from '../mirror/mirror-view.ts';
+import type { MirrorView } from '../mirror/mirror-view.ts';
 import { oneIn } from '../runtime/clock-scope.ts';
+import { lostError } from '../runtime/loss.ts';
 import { nextSlice } from '../runtime/slices.ts';
-import type { Sighting, TimeEstimate } from '../runtime/time.ts';
+import type { TimeEstimate } from '../runtime/time.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { type Codec, isPlainJson, octetsDecoder, undecodable } from '../values/codecs.ts';
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
+import { type ExpirySighting, GuessedTime } from './guessed-time.ts';
 import { type Binary, frozenJson, immutable, readable, thawed } from './immutable.ts';
 import { KeyOrder } from './key-order.ts';
 import { LateDeadlines } from './late-deadlines.ts';
@@ -42,7 +44,7 @@ export type Stamp = Pick<Stat, 'mzxid' | 'mtime'>;
 export type Revision = Stamp & Pick<Stat, 'version'>;
 
 /** The znode that makes a key expire. It applies only if the same transaction wrote the entry. */
-export interface Expiry extends Stamp, Sighting, CountedExpiry {
+export interface Expiry extends Stamp, ExpirySighting, CountedExpiry {
   /** The stored deadline, by the ensemble's time. */
   readonly deadline: number;
 }
@@ -107,6 +109,8 @@ type Slot<T> = T | Binary<T> | Entry<T> | undefined;
 /** The writes of one transaction, or the znodes that were read together. A path can occur several times. */
 interface Step {
   readonly zxid: Long;
+  /** Whether the map was open and current, so that the writes are recent. */
+  readonly isWitnessed: boolean;
   readonly changes: { readonly path: string; readonly write: ZnodeWrite | undefined }[];
 }
 
@@ -124,6 +128,7 @@ export const isSame = (a: Stamp | undefined, b: Stamp | undefined): boolean =>
  */
 export class Contents<T> {
   readonly time: TimeEstimate;
+  readonly guess: GuessedTime;
   readonly lateDeadlines: LateDeadlines;
   readonly memory = new MapMemory();
   /** Includes the keys that have expired and are not deleted yet. */
@@ -170,15 +175,18 @@ export class Contents<T> {
   readonly #index: Record<string, Slot<T>> = Object.create(null);
   /** Has the keys of `#entries` and of `unreadable`, if the map is ordered. */
   readonly #order: KeyOrder<Entry<T>> | undefined;
-  readonly #mirror: TreeMirror;
+  readonly #mirror: MirrorView;
   readonly #layout: MapLayout;
   readonly #decode: (data: Octets) => T;
   readonly #isPlainJson: boolean;
   #steps: Step[] = [];
   #isApplying = false;
+  /** Set when the map is lost (runtime/loss.ts), and while the session may not read the map's own znode. */
+  #refusal: (() => ZabError | undefined) | undefined;
 
-  constructor(mirror: TreeMirror, layout: MapLayout, codec: Codec<T, never>, time: TimeEstimate, isOrdered: boolean) {
+  constructor(mirror: MirrorView, layout: MapLayout, codec: Codec<T, never>, time: TimeEstimate, isOrdered: boolean) {
     this.time = time;
+    this.guess = new GuessedTime(time);
     this.lateDeadlines = oneIn(time.scope, LateDeadlines);
     if (isOrdered) this.#order = new KeyOrder({ items: this.#entries, others: this.unreadable }, time.scope);
     this.#mirror = mirror;
@@ -186,8 +194,14 @@ export class Contents<T> {
     this.deletions = new RecentDeletions(layout);
     this.#decode = octetsDecoder(codec);
     this.#isPlainJson = isPlainJson(codec);
-    mirror.on('change', ({ path }) => this.#read(path));
+    mirror.onLoss = (cause) => (this.#refusal = () => lostError('map', layout.path, cause));
+    mirror.on('change', ({ type, path }) => {
+      if (type === 'created' && path === layout.path) this.#refusal = undefined;
+      this.#read(path);
+    });
     mirror.on('unreadable', (error) => {
+      if (error.code === 'NO_AUTH' && error.path === layout.path)
+        this.#refusal = () => (mirror.exists(layout.path) === undefined ? error : undefined);
       const key = layout.entryAt(error.path ?? '');
       if (key === undefined) return;
       this.unreadable.set(key, error);
@@ -196,12 +210,20 @@ export class Contents<T> {
     });
   }
 
+  /** Throws if the map must not answer. */
+  checkReadable(): void {
+    const error = this.#refusal?.();
+    if (error !== undefined) throw error;
+  }
+
   has(key: string): boolean {
+    this.checkReadable();
     const slot = isIndexed(key) ? this.#index[key] : this.#entries.get(key)?.slot;
     return (this.#hasWrappers ? this.#isLive(slot) : slot !== undefined) || this.#isUnreadable(key);
   }
 
   get(key: string): T | undefined {
+    this.checkReadable();
     const slot = isIndexed(key) ? this.#index[key] : this.#entries.get(key)?.slot;
     const value = this.#hasWrappers ? this.#valueOf(slot) : (slot as T | undefined);
     if (value === undefined && this.#isUnreadable(key)) throw this.unreadable.get(key);
@@ -221,7 +243,7 @@ export class Contents<T> {
 
   #isLive(slot: Slot<T>): boolean {
     return slot instanceof Entry
-      ? this.time.now < (slot.expiry?.deadline ?? 0) || !this.hasExpired(slot.key)
+      ? this.time.now + this.guess.lead < (slot.expiry?.deadline ?? 0) || !this.hasExpired(slot.key)
       : slot !== undefined;
   }
 
@@ -239,16 +261,20 @@ export class Contents<T> {
   }
 
   get size(): number {
-    const expired = this.#expiring.expiredAt(this.time.now, (expiry) => this.time.graceOf(expiry));
+    this.checkReadable();
+    const { lead } = this.guess;
+    const expired = this.#expiring.expiredAt(this.time.now + lead, (expiry) => this.guess.graceOf(expiry) + lead);
     return this.#valueCount - expired + (this.unreadable.size === 0 ? 0 : this.#unreadableKeys().length);
   }
 
   *keys(): Generator<string, undefined> {
+    this.checkReadable();
     for (const { key, slot } of this.#entries.values()) if (this.#isLive(slot)) yield key;
     yield* this.#unreadableKeys();
   }
 
   *entries(): Generator<[string, T], undefined> {
+    this.checkReadable();
     for (const { key, slot } of this.#entries.values()) {
       const value = this.#valueOf(slot);
       if (value !== undefined) yield [key, value];
@@ -259,6 +285,7 @@ export class Contents<T> {
   /** Undefined unless the map is ordered. */
   list({ first, prefix, limit }: KeyRange): [string, T][] | undefined {
     if (this.#order === undefined) return undefined;
+    this.checkReadable();
     const page: [string, T][] = [];
     for (const [key, entry] of this.#order.from(first)) {
       if (page.length === limit || !key.startsWith(prefix)) break;
@@ -289,7 +316,7 @@ export class Contents<T> {
   /** The value of `time.now` at which a key expires, if it does. It holds only in this process and must not be stored. */
   deadlineOf(key: string): number | undefined {
     const expiry = this.expiryOf(key);
-    return expiry && expiry.deadline + this.time.graceOf(expiry);
+    return expiry && expiry.deadline + this.guess.graceOf(expiry);
   }
 
   /** Reads what the mirror already has. Concurrent changes arrive as events. */
@@ -330,7 +357,10 @@ export class Contents<T> {
     if (this.#layout.isTransient(path)) return;
     let step = this.#steps.at(-1);
     if (step === undefined) void Promise.resolve().then(this.apply);
-    if (step === undefined || !zxidEquals(step.zxid, zxid)) this.#steps.push((step = { zxid, changes: [] }));
+    if (step === undefined || !zxidEquals(step.zxid, zxid)) {
+      step = { zxid, isWitnessed: this.listener !== undefined && this.#mirror.wasCurrent, changes: [] };
+      this.#steps.push(step);
+    }
     step.changes.push({ path, write });
   }
 
@@ -341,6 +371,7 @@ export class Contents<T> {
 
   /** A znode does not exist. The mirror reports that itself, unless the session may not read it. */
   missing(path: string): void {
+    if (path === this.#layout.path) this.#refusal = undefined;
     if (this.unreadable.size === 0) return;
     for (const key of path === this.#layout.path ? [...this.unreadable.keys()] : [this.#layout.entryAt(path)!])
       if (this.unreadable.get(key)?.code === 'NO_AUTH' && this.unreadable.delete(key))
@@ -359,7 +390,7 @@ export class Contents<T> {
     return dataLength;
   }
 
-  #applyStep({ zxid, changes }: Step): void {
+  #applyStep({ zxid, isWitnessed, changes }: Step): void {
     const layout = this.#layout;
     /** Listeners are called when the whole step is visible. */
     const notices: (() => void)[] = [];
@@ -369,7 +400,7 @@ export class Contents<T> {
       const entry = this.#stage(path, write);
       if (entry !== undefined) changed.push(entry);
       else if (path === layout.internal) this.incarnation = write && (write.czxid ?? this.incarnation);
-      else if (!layout.isCounter(path)) changed.push(this.#applyExpiry(layout.expiryAt(path), write));
+      else if (!layout.isCounter(path)) changed.push(this.#applyExpiry(layout.expiryAt(path), write, isWitnessed));
       else if (write === undefined) this.counters.delete(path);
       else {
         this.counters.set(path, write.version);
@@ -484,11 +515,11 @@ export class Contents<T> {
     return stored;
   }
 
-  #applyExpiry(key: string | undefined, write: ZnodeWrite | undefined): Entry<T> | undefined {
+  #applyExpiry(key: string | undefined, write: ZnodeWrite | undefined, isWitnessed: boolean): Entry<T> | undefined {
     if (key === undefined) return undefined;
     const entry = this.#entries.get(key);
     const before = entry === undefined ? this.#orphans.get(key) : entry.expiry;
-    const expiry = write && this.#expiryIn(write);
+    const expiry = write && this.#expiryIn(write, isWitnessed);
     if (entry !== undefined) entry.expiry = expiry;
     else if (expiry !== undefined) this.#orphans.set(key, expiry);
     else this.#orphans.delete(key);
@@ -496,14 +527,15 @@ export class Contents<T> {
     return entry;
   }
 
-  #expiryIn(write: ZnodeWrite): Expiry {
+  #expiryIn(write: ZnodeWrite, isWitnessed: boolean): Expiry {
     const { mzxid, mtime, data } = write;
     if (this.#lastExpiry?.data === data && isSame(this.#lastExpiry, write)) return this.#lastExpiry;
     const deadline = deadlineIn(data, mtime);
     const seenAt = this.time.saw(mtime);
     // A map has no listener while it opens, and the opening ends with a reading.
-    if (this.listener !== undefined) this.lateDeadlines.saw(deadline, seenAt, this.#layout);
-    this.#lastExpiry = { mzxid, mtime, data, deadline, seenAt, values: 0, position: 0 };
+    if (this.listener !== undefined) this.lateDeadlines.saw(deadline, seenAt, this.#layout, this.guess);
+    this.#lastExpiry = { mzxid, mtime, data, deadline, seenAt, isWitnessed, values: 0, position: 0 };
+    this.guess.saw(this.#lastExpiry);
     return this.#lastExpiry;
   }
 }

@@ -4,6 +4,7 @@ import { CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
 import type { ClockScope } from '../runtime/clock-scope.ts';
 import { isEnding } from '../runtime/retry.ts';
 import { READING_LIFETIME, type TimeEstimate, timeOf } from '../runtime/time.ts';
+import type { GuessedTime } from './guessed-time.ts';
 import type { MapLayout } from './layout.ts';
 
 /** A deadline that might have passed before its map saw it. */
@@ -11,6 +12,7 @@ interface Doubt {
   /** By the monotonic clock. */
   readonly seenAt: number;
   readonly layout: MapLayout;
+  readonly guess: GuessedTime;
 }
 
 /**
@@ -33,20 +35,20 @@ export class LateDeadlines {
     return this.#last !== undefined && this.#time.readAt < this.#last.seenAt;
   }
 
-  saw(deadline: number, seenAt: number, layout: MapLayout): void {
+  saw(deadline: number, seenAt: number, layout: MapLayout, guess: GuessedTime): void {
     const time = this.#time;
     // Before the first reading, nothing shows how late a write is. A near deadline needs that reading soon anyway.
     const margin = time.readAt === Number.NEGATIVE_INFINITY ? READING_LIFETIME : -CLOCK_TOLERANCE;
     if (deadline > Math.max(time.now, time.bound('least')) + margin) return;
-    if (seenAt >= (this.#pausedUntil.get(layout) ?? seenAt)) this.#last = { seenAt, layout };
+    if (seenAt >= (this.#pausedUntil.get(layout) ?? seenAt)) this.#last = { seenAt, layout, guess };
   }
 
-  /** Takes the reading that {@link needsReading} asks for. If it is refused, the caller goes on without it. */
+  /** Takes the reading that {@link needsReading} asks for. If it is refused, the map guesses the time. */
   read(session: Session, signal: AbortSignal): Promise<void> {
     const time = this.#time;
-    const { seenAt, layout } = this.#last!;
+    const { seenAt, layout, guess } = this.#last!;
     const read = (): Promise<unknown> =>
-      time.read(session, layout.internal, signal).catch((error: unknown) => {
+      guess.read(session, layout.internal, signal).catch((error: unknown) => {
         if (signal.aborted || isEnding(session, error)) throw interrupted(error, layout.path);
         this.#pausedUntil.set(layout, time.scope.clock.now() + READING_LIFETIME);
         if (this.#last?.layout === layout) this.#last = undefined;

@@ -113,9 +113,9 @@ export class Sweeper<T, Input> {
   /** Does nothing unless a key might be due at `estimate`, or a stale estimate is about to decide on one. */
   async #sweep(estimate: number): Promise<void> {
     const { source, parts, clock, closing } = this.#host;
-    const { time } = parts.contents;
+    const { time, guess } = parts.contents;
     const read = (): Promise<Now> =>
-      inSession(source(), closing, (session) => time.read(session, parts.layout.internal, closing), true);
+      inSession(source(), closing, (session) => guess.read(session, parts.layout.internal, closing), true);
     this.#isSweeping = true;
     this.#cancelAlarm?.();
     // The keys that were renewed move to their new deadlines, so that they cause no reading.

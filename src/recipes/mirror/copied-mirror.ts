@@ -5,14 +5,15 @@ import { ZabError } from '../../base/model/errors.ts';
 import type { LongInput } from '../../base/model/zxid.ts';
 import { connected, isCutOff, isLive, onContact, onState } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { LocalTree } from '../../client/session/local-tree.ts';
 import { ReadyCalls } from '../../client/session/ready.ts';
 import { abortable, sleep } from '../../io/async/waits.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { refusal } from '../runtime/errors.ts';
 import { inSession } from '../runtime/in-session.ts';
+import { lossOf } from '../runtime/loss.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
 import { statAt } from '../runtime/znodes/reads.ts';
+import { CopyReader } from './copy-reader.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
 import { TreeCopy } from './tree-copy.ts';
@@ -22,7 +23,7 @@ const POLL_INTERVAL = 100;
 
 /** The mirror in a process without a replica: a copy that a session keeps current. */
 export class CopiedMirror extends MirrorView implements TrackerHost {
-  protected readonly tree: LocalTree;
+  protected readonly tree: CopyReader;
   readonly #copy: TreeCopy;
   readonly #source: Session | KeptSession;
   readonly #options: TrackerOptions;
@@ -39,6 +40,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   #completeAt = Number.NEGATIVE_INFINITY;
   /** Why the mirror has stopped. */
   #end: ZabError | null = null;
+  /** Why it is lost, if it is. */
+  #loss: unknown;
   /** The number of pending `reached` calls. */
   #awaited = 0;
   #isPolling = false;
@@ -46,13 +49,17 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   constructor(source: Session | KeptSession, path: string, options: TrackerOptions) {
     super(source, path);
     this.#copy = new TreeCopy(this.path);
-    this.tree = new LocalTree(this.#copy, options.clock);
+    this.tree = new CopyReader(this.#copy, options.clock);
     this.#source = source;
     this.#options = options;
     this.done = this.#run();
   }
 
   get isCurrent(): boolean {
+    return this.#isCurrent;
+  }
+
+  get wasCurrent(): boolean {
     return this.#isCurrent;
   }
 
@@ -83,6 +90,11 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
       options,
       ({ signal }) => this.#ready.wait({ signal }, obstacle),
     );
+  }
+
+  /** It omits the znodes that the session may not read. */
+  override get nodeCount(): number {
+    return (this.#copy.tree.getAllChildrenNumber(this.inside(this.path)) ?? -1) + 1;
   }
 
   override reached(zxid: LongInput, options?: { signal?: AbortSignal }): Promise<void> {
@@ -131,6 +143,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   async #run(): Promise<void> {
     const following = inSession(this.#source, this.#closing.signal, (session) => this.#follow(session), true);
     await following.catch((error: unknown) => this.#finish(error));
+    // The listeners of the last events could still read.
+    if (this.#loss !== undefined) this.lose(this.#loss);
   }
 
   async #follow(session: Session): Promise<never> {
@@ -177,7 +191,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     for (const change of changes) this.emit('change', change);
   }
 
-  /** Stops updating. The last state remains readable. */
+  /** Stops updating. The last state remains readable only if the application has caused that. */
   #finish(error: unknown): void {
     if (this.#end !== null) return;
     const end = this.#closing.signal.aborted
@@ -188,6 +202,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     this.#end = end;
     this.#ready.fail(() => end);
     this.tree.stop(() => end);
+    this.#loss = this.#closing.signal.aborted ? undefined : lossOf(this.#source, end);
   }
 
   /**

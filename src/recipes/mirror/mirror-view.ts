@@ -8,6 +8,7 @@ import { checkedPath } from '../../client/session/arguments.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
 import type { RecipeEvents } from '../runtime/events.ts';
+import { lostError } from '../runtime/loss.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { MirrorChange } from './tree-copy.ts';
 
@@ -24,15 +25,17 @@ export interface MirrorEvents extends RecipeEvents {
   /** The mirror became current, or was disconnected and now serves its last state. */
   current: [isCurrent: boolean];
   /**
-   * The session is not permitted to read a znode, so the mirror omits it and its descendants. Also emitted when a reply
-   * exceeds `maxReplyBytes`, which stops the mirror.
+   * The session is not permitted to read a znode. This replaces the `change` of the znode and its descendants, whose
+   * reads throw NO_AUTH. Also emitted when a reply exceeds `maxReplyBytes`, which stops the mirror.
    */
   unreadable: [error: ZabError];
 }
 
 /**
  * A live, local cache of a subtree. It has the same reads and paths as `node.tree`. Reads throw NOT_LOADED until its
- * first load, which `ready` awaits, and BAD_ARGUMENTS for a path outside the subtree.
+ * first load, which `ready` awaits, BAD_ARGUMENTS for a path outside the subtree, and NO_AUTH if their result depends on
+ * a znode that the session may not read. If the mirror can never be current again, as after the expiry of a plain
+ * session or the failure of the replica, they throw with the code of that cause.
  */
 export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, AsyncDisposable {
   /** The root of the subtree. It need not exist. */
@@ -63,7 +66,10 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   protected abstract readonly tree: TreeReader;
   /** Whether `tree` has had the whole subtree. It stays true when the mirror falls behind or stops. */
   protected abstract readonly isLoaded: boolean;
+  /** Called with the cause when the mirror is lost (runtime/loss.ts). */
+  onLoss: ((cause: unknown) => void) | undefined;
   readonly #prefix: string;
+  #loss: unknown;
 
   constructor(source: object, path: string) {
     super(listenerErrorsOf(source));
@@ -72,6 +78,8 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   }
 
   abstract readonly isCurrent: boolean;
+  /** What the last event `current` said. It is still false while the changes of an outage are reported. */
+  abstract readonly wasCurrent: boolean;
   abstract readonly staleness: number;
   abstract ready(options?: WaitOptions): Promise<void>;
   abstract close(): Promise<void>;
@@ -89,30 +97,38 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   }
 
   getData(path: string): ReturnType<TreeReader['getData']> {
-    return this.tree.getData(this.#inside(path));
+    return this.tree.getData(this.inside(path));
   }
 
   exists(path: string): ReturnType<TreeReader['exists']> {
-    return this.tree.exists(this.#inside(path));
+    return this.tree.exists(this.inside(path));
   }
 
   getChildren(path: string): string[] | undefined {
-    return this.tree.getChildren(this.#inside(path));
+    return this.tree.getChildren(this.inside(path));
   }
 
   getAllChildrenNumber(path: string): number | undefined {
-    return this.tree.getAllChildrenNumber(this.#inside(path));
+    return this.tree.getAllChildrenNumber(this.inside(path));
   }
 
   walk(path: string): ReturnType<TreeReader['walk']> {
-    return this.tree.walk(this.#inside(path));
+    return this.tree.walk(this.inside(path));
   }
 
   reached(zxid: LongInput, options?: { signal?: AbortSignal }): Promise<void> {
     return this.tree.reached(zxid, options);
   }
 
-  #inside(path: string): string {
+  /** Makes reads throw from now on. */
+  protected lose(cause: unknown): void {
+    this.#loss = cause;
+    this.onLoss?.(cause);
+  }
+
+  /** Returns `path` if it can be read now. */
+  protected inside(path: string): string {
+    if (this.#loss !== undefined) throw lostError('mirror', this.path, this.#loss);
     if (!this.isLoaded)
       throw errorAt('NOT_LOADED', this.path, 'the mirror has not loaded yet: write `await mirror.ready()` first');
     if (path === this.path || (typeof path === 'string' && path.startsWith(this.#prefix))) return path;

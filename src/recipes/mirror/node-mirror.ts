@@ -5,6 +5,7 @@ import type { WatchEvent } from '../../api/watches.ts';
 import { isCutOff, onContact } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import type { Feed } from '../../client/session/watches.ts';
+import { onAbort } from '../../io/async/abort.ts';
 import { Waiters } from '../../io/async/waiters.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { withWaitOptions } from '../runtime/call.ts';
@@ -13,15 +14,15 @@ import { closed, MirrorView } from './mirror-view.ts';
 /** The mirror in a process that has a replica: the replica's own tree. */
 export class NodeMirror extends MirrorView {
   protected readonly tree: TreeReader;
+  wasCurrent: boolean;
   readonly #node: EnsembleNode;
   readonly #clock: Clock;
   readonly #stopWatch: () => void;
   readonly #stopContact: () => void;
+  readonly #stopFailure: () => void;
   readonly #waiters = new Waiters();
   #isClosed = false;
   #hasServed = false;
-  /** What the last event said. */
-  #wasCurrent: boolean;
 
   /** The changes that `feed` gets are not emitted. */
   constructor(node: EnsembleNode, path: string, clock: Clock, feed?: Feed) {
@@ -30,9 +31,11 @@ export class NodeMirror extends MirrorView {
     this.#node = node;
     this.#clock = clock;
     this.#stopWatch = internalsOf(node).follow!(this.path, this.#changed, feed);
-    this.#wasCurrent = this.isCurrent;
+    this.wasCurrent = this.isCurrent;
     this.#stopContact = onContact(node, this.#report);
     node.on('serving', this.#report);
+    const { failure } = internalsOf(node);
+    this.#stopFailure = onAbort(failure, () => this.lose(failure!.reason));
   }
 
   get isCurrent(): boolean {
@@ -65,14 +68,15 @@ export class NodeMirror extends MirrorView {
     this.#stopWatch();
     this.#node.off('serving', this.#report);
     this.#stopContact();
+    this.#stopFailure();
     this.#report();
   }
 
   readonly #report = (): void => {
     this.#waiters.changed();
-    if (this.isCurrent === this.#wasCurrent) return;
-    this.#wasCurrent = this.isCurrent;
-    this.emit('current', this.#wasCurrent);
+    if (this.isCurrent === this.wasCurrent) return;
+    this.wasCurrent = this.isCurrent;
+    this.emit('current', this.wasCurrent);
   };
 
   readonly #changed = ({ type, path }: WatchEvent): void => {

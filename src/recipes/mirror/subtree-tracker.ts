@@ -42,7 +42,7 @@ export interface TrackerOptions {
   readonly maxDelay: number;
   /** Selects znodes without children that are not copied. The Stat of their parent can then be outdated. */
   readonly omits?: (path: string) => boolean;
-  /** Knows the children of the root that could not be read. The copy lacks them, and so cannot report their deletion. */
+  /** Keeps track of the children of the root that could not be read, instead of the copy, which then just lacks them. */
   readonly unreadable?: { names(): Iterable<string>; missing(path: string): void };
 }
 
@@ -183,7 +183,8 @@ export class SubtreeTracker extends ChildTracker {
 
   protected childrenOf(parent: string): Iterable<string> {
     const unreadable = parent === this.root ? [...(this.#options.unreadable?.names() ?? [])] : [];
-    return unreadable.length === 0 ? this.#copy.childrenOf(parent) : [...this.#copy.childrenOf(parent), ...unreadable];
+    const names = this.#copy.namesIn(parent) ?? [];
+    return unreadable.length === 0 ? names : [...names, ...unreadable];
   }
 
   protected override found(path: string, znode: ZnodeData): void {
@@ -201,7 +202,8 @@ export class SubtreeTracker extends ChildTracker {
       if (hasCode(error, 'MARSHALLING_ERROR')) this.#host.unreadable(error as ZabError);
       throw error;
     }
-    this.#copy.missing(path);
+    if (this.#options.unreadable === undefined && hasCode(error, 'NO_AUTH')) this.#copy.refused(path);
+    else this.#copy.missing(path);
     this.#host.unreadable(error as ZabError);
   }
 

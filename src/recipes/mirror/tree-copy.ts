@@ -4,6 +4,7 @@ import { zxidEquals } from '../../base/model/zxid.ts';
 import { inner, outer, parentOf } from '../../tree/paths.ts';
 import { ZnodeTree } from '../../tree/tree.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { ForbiddenZnodes } from './forbidden-znodes.ts';
 
 /** A difference between two states of a subtree. */
 export interface MirrorChange {
@@ -11,6 +12,9 @@ export interface MirrorChange {
   readonly type: 'created' | 'dataChanged' | 'deleted';
   readonly path: string;
 }
+
+/** What a read has found. Null stands for a znode that does not exist. */
+type Finding = ZnodeData | null | 'forbidden';
 
 /** During the initial load, the draft is moved into the tree in batches of this many znodes. */
 const INITIAL_BATCH = 1000;
@@ -31,24 +35,28 @@ export class TreeCopy {
   readonly #root: string;
   /** The subtree only, without its ancestors. */
   readonly tree = new ZnodeTree({ blank: true });
+  /** They and their descendants are not in the tree. */
+  readonly forbidden = new ForbiddenZnodes();
   /** Whether the whole subtree has been read. Until then the tree has only a part of it. */
   isLoaded = false;
-  /** Znodes that were read since the last `apply`. Null stands for one that does not exist. */
-  #draft = new Map<string, ZnodeData | null>();
+  /** Znodes that were read since the last `apply`. */
+  #draft = new Map<string, Finding>();
 
   constructor(root: string) {
     this.#root = inner(root);
   }
 
-  /** Whether a znode is known to exist, in the visible state or the draft. */
+  /** Whether a znode has been read, in the visible state or the draft. */
   has(path: string): boolean {
     const draft = this.#draft.get(inner(path));
-    return draft === undefined ? this.tree.has(path) : draft !== null;
+    return draft === undefined ? this.tree.has(path) : draft !== null && draft !== 'forbidden';
   }
 
-  /** Names of the children that had been read before the last `apply`. */
-  childrenOf(path: string): readonly string[] {
-    return this.tree.getChildren(path) ?? [];
+  /** Names of the children that were known at the last `apply`, including the forbidden ones. */
+  namesIn(path: string): string[] | undefined {
+    const names = this.tree.getChildren(path);
+    for (const child of this.forbidden.childrenOf(path)) names?.push(child.slice(inner(path).length + 1));
+    return names;
   }
 
   found(path: string, znode: ZnodeData): void {
@@ -61,8 +69,13 @@ export class TreeCopy {
 
   /** Records that a znode and its descendants do not exist. */
   missing(path: string): void {
-    if (this.tree.has(path)) this.#draft.set(inner(path), null);
+    if (this.tree.has(path) || this.forbidden.has(path)) this.#draft.set(inner(path), null);
     else this.#draft.delete(inner(path));
+  }
+
+  /** Records that a znode exists, but may not be read. */
+  refused(path: string): void {
+    this.#draft.set(inner(path), 'forbidden');
   }
 
   /** Drops what was read since the last `apply`. */
@@ -81,7 +94,14 @@ export class TreeCopy {
     this.#draft = new Map();
     for (const [path, znode] of draft) {
       const slot = this.tree.table.find(path);
-      if (slot !== 0 && (znode === null || !zxidEquals(this.tree.stat(slot).czxid, znode.stat.czxid)))
+      if (this.forbidden.delete(path) && znode === null) changes.push({ type: 'deleted', path: outer(path) });
+      // A znode that has become forbidden is not reported as deleted.
+      if (slot !== 0 && znode === 'forbidden') this.#remove(slot, []);
+      else if (
+        slot !== 0 &&
+        znode !== 'forbidden' &&
+        (znode === null || !zxidEquals(this.tree.stat(slot).czxid, znode.stat.czxid))
+      )
         this.#remove(slot, changes);
     }
     for (const path of draft.keys()) this.#enter(path, draft, changes);
@@ -99,18 +119,27 @@ export class TreeCopy {
     const slots: number[] = [];
     for (let slot = top; slot !== 0; slot = table.following(slot, top)) slots.push(slot);
     for (const slot of slots.reverse()) {
-      changes.push({ type: 'deleted', path: outer(table.path(slot)) });
+      const path = table.path(slot);
+      for (const child of [...this.forbidden.childrenOf(path)]) {
+        this.forbidden.delete(child);
+        changes.push({ type: 'deleted', path: child });
+      }
+      changes.push({ type: 'deleted', path: outer(path) });
       table.remove(slot);
     }
   }
 
   /** Moves a znode from the draft into the tree, after its parent. Returns its slot, or 0 if it has none. */
-  #enter(path: string, draft: Map<string, ZnodeData | null>, changes: MirrorChange[]): number {
+  #enter(path: string, draft: Map<string, Finding>, changes: MirrorChange[]): number {
     const { table } = this.tree;
     const znode = draft.get(path);
     let slot = table.find(path);
     if (znode === undefined) return slot;
-    if (znode === null) {
+    if (znode === 'forbidden') {
+      if (path !== this.#root && this.#enter(parentOf(path), draft, changes) === 0) return 0;
+      this.forbidden.add(path);
+    }
+    if (znode === null || znode === 'forbidden') {
       draft.delete(path);
       return 0;
     }

@@ -4,10 +4,12 @@ import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import { isLive } from '../../client/kept/session-state.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
-import { until } from '../../io/async/waits.ts';
+import { anySignal, until } from '../../io/async/waits.ts';
 import type { RecipeEvents } from '../runtime/events.ts';
 import { inSession } from '../runtime/in-session.ts';
+import { lossOf, lostError } from '../runtime/loss.ts';
 import { hasCode } from '../runtime/retry.ts';
+import { failWhenStopped } from '../runtime/stopped.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
 import { ChangeDetector } from '../runtime/watches/change-detector.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
@@ -16,16 +18,17 @@ import type { ValueZnode, Versioned } from './value-znode.ts';
 export interface LiveValueEvents<T> extends RecipeEvents {
   /** The value changed. Rapid changes can be coalesced into the last one. */
   change: [now: Versioned<T>];
-  /** The codec cannot decode the data. `current` keeps its value until the data is valid again. */
+  /** The codec cannot decode the data. `current` keeps its value, and `isCurrent` is false, until it can again. */
   unreadable: [error: ZabError];
-  /** Updates have stopped, because the session has ended and no other will follow. */
+  /** Updates have stopped, for example because the session has ended and no other will follow. */
   end: [error: unknown];
 }
 
 /** A value that a watch keeps up to date until `close()`. */
 export interface LiveValue<T> extends EventEmitter<LiveValueEvents<T>>, AsyncDisposable {
+  /** After `end` it throws with the code of the cause, unless the application has closed the session or the node. */
   readonly current: Versioned<T>;
-  /** Whether `current` is being kept up to date: a session has read it, and is neither suspended nor cut off. */
+  /** Whether `current` is the stored value: a session has read and decoded it, and is neither suspended nor cut off. */
   readonly isCurrent: boolean;
   /** Stops watching. `current` keeps its last value. */
   close(): Promise<void>;
@@ -52,11 +55,6 @@ export async function follow<T>(
   }
 }
 
-/** Whether the application has caused the error, by closing the session or stopping its node. */
-const wasClosed = (source: Session | KeptSession, error: unknown): boolean =>
-  hasCode(error, 'NODE_STOPPED') ||
-  (hasCode(error, 'SESSION_EXPIRED', 'ABORTED') && (source as Partial<Session>).state !== 'expired');
-
 class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValue<T> {
   readonly #source: Session | KeptSession;
   readonly #znode: Readable<T>;
@@ -64,9 +62,11 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
   readonly #failed: (error: unknown) => void;
   readonly #closing = new AbortController();
   readonly #done: Promise<void>;
-  /** The session that has read the value and watches it. */
+  /** The session that has read and decoded the value, and watches it. */
   #session: Session | undefined;
   #current: Versioned<T> | undefined;
+  /** Why the value is lost (runtime/loss.ts), if it is. */
+  #loss: unknown;
 
   constructor(source: Session | KeptSession, znode: Readable<T>, begun: () => void, failed: (error: unknown) => void) {
     super(listenerErrorsOf(source));
@@ -78,6 +78,7 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
   }
 
   get current(): Versioned<T> {
+    if (this.#loss !== undefined) throw lostError('live value', this.#znode.path, this.#loss);
     return this.#current!;
   }
 
@@ -101,18 +102,32 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
     } catch (error) {
       this.#session = undefined;
       if (signal.aborted) return;
-      if (this.#current === undefined) this.#failed(error);
-      else if (!this.emit('end', error) && !wasClosed(source, error))
+      if (this.#current === undefined) return this.#failed(error);
+      const loss = lossOf(source, error);
+      // A node reports its own failure.
+      if (!this.emit('end', error) && loss !== undefined && !hasCode(error, 'NODE_STOPPED'))
         warnOfUnheard(source, this.#znode.path, 'end', 'the live value is no longer updated', error);
+      this.#loss = loss;
     }
   }
 
   /** Runs until it fails. */
   async #follow(session: Session, signal: AbortSignal): Promise<never> {
     using changed = new ChangeDetector(session, [this.#znode.path], ['created', 'deleted', 'dataChanged']);
-    for (;;) {
-      await this.#refresh(session, signal);
-      await changed.next(signal);
+    // The session of a node that has stopped does not end.
+    const over = new AbortController();
+    const either = anySignal([signal, over.signal]);
+    const refreshing = async (): Promise<never> => {
+      for (;;) {
+        await this.#refresh(session, either.signal);
+        await changed.next(either.signal);
+      }
+    };
+    try {
+      return await Promise.race([refreshing(), failWhenStopped(session, either.signal)]);
+    } finally {
+      over.abort();
+      either.unsubscribe();
     }
   }
 
@@ -126,7 +141,7 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
       else if (!before.zxid.equals(now.zxid)) this.emit('change', now);
     } catch (error) {
       if (this.#current === undefined || !hasCode(error, 'MARSHALLING_ERROR')) throw error;
-      this.#session = session;
+      this.#session = undefined;
       if (!this.emit('unreadable', error as ZabError))
         warnOfUnheard(this.#source, this.#znode.path, 'unreadable', 'the live value keeps its last value', error);
     }

@@ -183,6 +183,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #lastCxid = 0;
   #starting: Promise<void> | null = null;
   readonly #life = new NodeLifecycle();
+  readonly #failure = new AbortController();
   #role: Role = 'stopped';
   #leaderId: number | undefined;
   #epoch = 0;
@@ -208,7 +209,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#watches = new Watches(this.#events);
     this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
     this.#engine = engine(this.#hooks());
-    this[INTERNALS] = { contact: this.#engine.contact, follow: this.#follow, logger: options.applicationLogger };
+    this[INTERNALS] = this.#newInternals();
     this.#changes = new ChangeStreams({
       node: this,
       replica: this.#engine,
@@ -270,6 +271,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       if (this.#life.cause !== null) throw this.#life.cause;
     });
     this.shutdownSequence = this.#newShutdown();
+  }
+
+  #newInternals(): Partial<SessionInternals> {
+    const logger = this.#options.applicationLogger;
+    return { contact: this.#engine.contact, follow: this.#follow, failure: this.#failure.signal, logger };
   }
 
   #newShutdown(): Shutdown {
@@ -477,6 +483,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (before === 'serving') this.#suspended();
     const released = () => {
       this.#changeRole('stopped', undefined, this.#epoch);
+      if (cause !== null) this.#refuseReads(cause);
       this.#resolveReleased();
     };
     if (before === 'created') return released();
@@ -491,6 +498,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       if (this.#services.length === 0) closePort();
       else Promise.all(this.#services.map((service) => service.close())).then(closePort);
     });
+  }
+
+  /** A process can outlive its failed replica, and must not serve that state for ever. */
+  #refuseReads(cause: Error): void {
+    this.#tree.refuseReads(() => stoppedError('not-done', cause));
+    this.#failure.abort(stoppedError('not-done', cause));
   }
 
   /**

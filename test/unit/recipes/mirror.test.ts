@@ -143,14 +143,14 @@ describe.each(['with recursive watches', 'without them'])('at a server %s', (nam
   });
 });
 
-it('omits and reports znodes that the session may not read', async () => {
+it('reports znodes that the session may not read', async () => {
   await session.createPath('/guarded/open');
   await session.create('/guarded/secret', 'x', { acl: [{ perms: 31, scheme: 'digest', id: digestId('me:word') }] });
   const unreadable: unknown[] = [];
   const mirror = mirrorTree(await client.connect(), '/guarded', options);
   mirror.on('unreadable', ({ code, path }) => void unreadable.push([code, path]));
   await sim.run(mirror.ready());
-  expect(mirror.getChildren('/guarded')).toEqual(['open']);
+  expect(mirror.getChildren('/guarded')).toEqual(['open', 'secret']);
   expect(unreadable).toEqual([['NO_AUTH', '/guarded/secret']]);
   await sim.run(mirror.close());
   await expect(sim.run(mirrorTree(await client.connect(), '/guarded/secret', options).ready())).rejects.toMatchObject({
@@ -199,7 +199,8 @@ it('ends with a plain session, and so do its waits', async () => {
   await expire(plain);
   await waiting;
   await expect(sim.run(mirror.ready())).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
-  expect([mirror.isCurrent, mirror.getChildren('/kept')]).toEqual([false, ['new']]);
+  expect(mirror.isCurrent).toBe(false);
+  expect(() => mirror.getChildren('/kept')).toThrow(expect.objectContaining({ code: 'SESSION_EXPIRED' }));
 });
 
 it('shows only whole transactions, and keeps advancing, when the subtree never stops changing', async () => {
@@ -257,4 +258,5 @@ it('ends with one clear error when a list of children is over the reply limit', 
   await sim.advance(5000);
   await expect(mirror.ready()).rejects.toMatchObject({ code: 'MARSHALLING_ERROR', path: '/wide' });
   expect([errors.length, mirror.isCurrent]).toEqual([1, false]);
+  expect(() => mirror.exists('/wide')).toThrow(expect.objectContaining({ code: 'MARSHALLING_ERROR' }));
 });

@@ -283,6 +283,7 @@ test('the error that ends the replica ends the node', async () => {
   await expect(node.closed).rejects.toMatchObject({ message: 'no space left', code: 'ENOSPC' });
   expect(await call).toEqual({ code: 'NODE_STOPPED', outcome: 'unknown', path: '/a' });
   expect(replica.stops).toBe(1);
+  expect(() => node.tree.exists('/')).toThrow('NODE_STOPPED: the node stopped because of an error: no space left');
 });
 
 test.each([
