@@ -232,6 +232,13 @@ export interface PortableNodeOptions {
    * @default true
    */
   readonly extendedTypes?: boolean | undefined;
+  /**
+   * Keeps an empty container that was given data or an ACL after its creation. ZooKeeper deletes it. Must be the same
+   * on every server.
+   *
+   * @default true; false with a `zoo.cfg`
+   */
+  readonly keepWrittenContainers?: boolean | undefined;
   /** Rejects writes that exceed a hard quota with QUOTA_EXCEEDED. @default true */
   readonly enforceQuota?: boolean | undefined;
   /**

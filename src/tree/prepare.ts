@@ -56,6 +56,7 @@ import {
   dataSet,
   initRow,
   isDisposable,
+  isWrittenContainer,
   MAX_TTL,
   OWNER,
   OwnerKind,
@@ -88,6 +89,11 @@ export interface PrepareOptions {
    * @default true
    */
   readonly extendedTypes?: boolean;
+  /**
+   * Whether the cleaner may not delete a container that was given data or an ACL after its creation.
+   * @default true
+   */
+  readonly keepWrittenContainers?: boolean;
   /**
    * Whether hard quota limits reject a write (-125).
    * @default false
@@ -134,6 +140,7 @@ export class Preparer {
   readonly #tree: ZnodeTree;
   readonly #out: Outstanding;
   readonly #extendedTypes: boolean;
+  readonly #keepsWrittenContainers: boolean;
   /** Null unless quotas are enforced. */
   readonly #usage: ProposedUsage | null;
   /** Null without a memory budget. */
@@ -172,6 +179,7 @@ export class Preparer {
   constructor(tree: ZnodeTree, options: PrepareOptions = {}) {
     this.#tree = tree;
     this.#extendedTypes = options.extendedTypes ?? true;
+    this.#keepsWrittenContainers = options.keepWrittenContainers ?? true;
     this.#usage = options.enforceQuota ? new ProposedUsage(tree) : null;
     this.#skipAcl = options.skipAcl ?? false;
     this.#aclRules = options.aclRules ?? PLAIN_RULES;
@@ -468,6 +476,8 @@ export class Preparer {
     if (change === null) return this.#fail(Err.noNode);
     if (change.children > 0) return this.#fail(Err.notEmpty);
     if (!isDisposable(change.words, this.#time)) return this.#fail(Err.badVersion);
+    if (this.#keepsWrittenContainers && isWrittenContainer(change.words, () => change.data !== null))
+      return this.#fail(Err.badVersion);
     this.#remove(change, this.#out.find(inner(parentOf(path))));
     return { type: Op.deleteContainer, path };
   }

@@ -33,6 +33,7 @@ import {
   childDeleted,
   dataSet,
   isDisposable,
+  isWrittenContainer,
   numberAt,
   ownerHigh,
   ownerLow,
@@ -333,11 +334,13 @@ export class ZnodeTree {
 
   /**
    * Whether the leader's cleaner should delete a znode (docs/internals/protocol/znodes.md#types): a container that had
-   * children and has none, or an expired TTL znode. `now` is the leader's wall clock, in ms.
+   * children and has none, or an expired TTL znode. `now` is the leader's wall clock, in ms. `keepsWritten` is the
+   * option `keepWrittenContainers`.
    */
-  isCleanable(slot: number, now: number): boolean {
+  isCleanable(slot: number, now: number, keepsWritten: boolean): boolean {
     const words = this.table.words(slot);
-    return words[CHILDREN] === 0 && isDisposable(words, now);
+    if (words[CHILDREN] !== 0 || !isDisposable(words, now)) return false;
+    return !(keepsWritten && isWrittenContainer(words, () => this.table.data(slot) !== null));
   }
 
   // ---- changes ----

@@ -4,6 +4,7 @@ import type { Ensemble } from './ensemble.ts';
 import {
   ancestorsOf,
   isUnfinished,
+  modeOfCopy,
   parentPath,
   type StoredZnode,
   type Subtree,
@@ -85,7 +86,7 @@ function compare(from: StoredZnode | undefined, to: Znode, options: PlanOptions,
     const reason = /\d{10}$/.test(path) ? 'number' : differsInAcl ? 'acl' : 'data';
     return [...changes.filter((change) => !isConflict(change)), { type: 'skip', path, reason }];
   }
-  if (!hidesModes && (from.mode !== to.mode || from.ttl !== to.ttl))
+  if (!hidesModes && ((from.mode !== to.mode && modeOfCopy(from) !== to.mode) || from.ttl !== to.ttl))
     changes.push({ type: 'skip', path, reason: 'mode' });
   return changes;
 }

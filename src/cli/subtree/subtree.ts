@@ -62,6 +62,10 @@ export const sortedByPath = <T extends { readonly path: string }>(list: T[]): T[
 /** The number that the next sequential child gets. It counts creations, while `cversion` counts deletions too. */
 export const sequenceCounter = ({ cversion, numChildren }: Stat): number => ((cversion + numChildren) >>> 0) / 2;
 
+/** A container that was given data or an ACL stays, but a copy that is created with them would be deleted. */
+export const modeOfCopy = ({ mode, data, stat }: StoredZnode): Mode['mode'] =>
+  mode === 'container' && (stat.aversion !== 0 || (stat.version !== 0 && data !== null)) ? 'persistent' : mode;
+
 /** Builds the subtree at `path` from its znodes in any order. */
 export function subtreeOf(path: string, zxid: Long, stored: StoredZnode[]): Subtree {
   const lowestNumbers = new Map<string, number>();
@@ -71,7 +75,8 @@ export function subtreeOf(path: string, zxid: Long, stored: StoredZnode[]): Subt
     const parent = parentPath(znode.path);
     lowestNumbers.set(parent, Math.min(Number(digits), lowestNumbers.get(parent) ?? Number.POSITIVE_INFINITY));
   }
-  const znodes = sortedByPath(stored).map(({ stat, ...znode }): Znode => {
+  const znodes = sortedByPath(stored).map((one): Znode => {
+    const { stat, ...znode } = { ...one, mode: modeOfCopy(one) };
     const nextSequence = sequenceCounter(stat);
     // A greater number, such as a timestamp, was not assigned by the server.
     return (lowestNumbers.get(znode.path) ?? nextSequence) < nextSequence ? { ...znode, nextSequence } : znode;

@@ -103,6 +103,7 @@ export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext =
       tickTime: 3000,
       digest: true,
       extendedTypes: false,
+      keepWrittenContainers: false,
       standaloneEnabled: true,
       enforceQuota: false,
       insecure: 'warn',

@@ -65,7 +65,7 @@ export class BarrierRound {
   /** Creates the znode of a new member. */
   join(label: DataInput, wallTime: number, signal: AbortSignal): Promise<OwnZnode> {
     const path = childPath(this.#parent, `member-${uniqueId(this.#session, wallTime)}`);
-    return inContainers(this.#session, this.#parent, (parents) =>
+    return inContainers(this.#parent, (parents) =>
       createOnce(this.#session, path, label, { mode: 'ephemeral', parents }, signal),
     );
   }

@@ -111,7 +111,7 @@ export class PathClaim {
   #create(session: Session, { data }: Content): Promise<unknown> {
     const { path } = this;
     if (!this.#hasContainers) return session.createPath(path, data, { mode: 'ephemeral' });
-    return inContainers(session, split(path)[0], (parents) =>
+    return inContainers(split(path)[0], (parents) =>
       session.multi([...parents, { type: 'create', path, data, mode: 'ephemeral' }]),
     );
   }

@@ -1,3 +1,4 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { copyOfData } from '../../client/session/copies.ts';
@@ -11,6 +12,7 @@ import { childPath } from '../runtime/znodes/own-znode.ts';
 import { createParent, inContainers, withParent } from '../runtime/znodes/parents.ts';
 import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
 import { type Contender, contenderOf, readAll } from './contenders.ts';
+import { checkOutsideMaps } from './outside-maps.ts';
 import type { Ticket } from './ticket.ts';
 import type { LockOptions } from './wait-queue.ts';
 
@@ -43,12 +45,15 @@ export class LeasePool {
     return childPath(this.#parent, this.#isKazoo ? id : `_c_${id}-lease-`);
   }
 
-  /** kazoo stores the limit in the parent's data. Rejects if the stored limit differs. */
-  async checkLimit(session: Session, signal: AbortSignal): Promise<void> {
+  /** kazoo stores the limit in the parent's data. Rejects if the stored limit differs, or the parent is in a map. */
+  async checkLimit(source: Session | KeptSession, session: Session, signal: AbortSignal): Promise<void> {
     if (!this.#isKazoo) return;
     const [path, limit] = [this.#parent, String(this.#limit)];
     for (;;) {
-      const znode = await dataAt(session, path, signal);
+      const [, znode] = await Promise.all([
+        checkOutsideMaps(source, session, path, signal),
+        dataAt(session, path, signal),
+      ]);
       if (znode !== undefined) {
         const known = Number.parseInt(znode.text(), 10);
         if (Number.isNaN(known) || known === this.#limit) return;
@@ -100,7 +105,7 @@ export class LeasePool {
     try {
       await (this.#isKazoo
         ? withParent(session, this.#parent, write, undefined, String(this.#limit))
-        : inContainers(session, this.#parent, write));
+        : inContainers(this.#parent, write));
     } catch (error) {
       // An earlier attempt succeeded, but its reply was lost.
       if (hasCode(error, 'NODE_EXISTS')) return;

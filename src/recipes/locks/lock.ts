@@ -26,7 +26,13 @@ export class QueuedLock extends Acquirable {
     kinds?: readonly EntryKind[],
   ) {
     super(source, options.clock, path);
-    this.#queue = new WaitQueue(path, { label: options.label, layout: options.layout, clock: this.clock }, kind, kinds);
+    this.#queue = new WaitQueue(
+      source,
+      path,
+      { label: options.label, layout: options.layout, clock: this.clock },
+      kind,
+      kinds,
+    );
   }
 
   protected async enter(

@@ -40,7 +40,7 @@ export class MultiLock extends Acquirable<MultiHold> {
     const twice = sorted.find((path, i) => path === sorted[i - 1]);
     if (twice !== undefined) throw refusal('BAD_ARGUMENTS', `${twice} is listed twice`, twice);
     const { lock } = layoutOf(checked.layout);
-    this.#queues = sorted.map((path) => new WaitQueue(path, { ...checked, clock: this.clock }, lock));
+    this.#queues = sorted.map((path) => new WaitQueue(source, path, { ...checked, clock: this.clock }, lock));
   }
 
   protected override get queueName(): string {

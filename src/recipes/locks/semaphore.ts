@@ -32,7 +32,7 @@ export class Semaphore extends Acquirable {
     const checked = lockOptions('Semaphore', options);
     const queue = checked.layout === 'kazoo' ? `${recipePath(path)}-__lock__` : childPath(recipePath(path), 'locks');
     this.#limit = limit;
-    this.#queue = new WaitQueue(queue, { ...checked, clock: this.clock }, layoutOf(checked.layout).lock);
+    this.#queue = new WaitQueue(source, queue, { ...checked, clock: this.clock }, layoutOf(checked.layout).lock);
     this.#pool = new LeasePool(path, limit, checked);
   }
 
@@ -42,7 +42,7 @@ export class Semaphore extends Acquirable {
     isBlocking: boolean,
     report?: Report,
   ): Promise<Hold | undefined> {
-    await this.#pool.checkLimit(session, signal);
+    await this.#pool.checkLimit(this.source, session, signal);
     const ticket = isBlocking
       ? await this.#queue.take(session, signal, true, report)
       : await this.#takeUnlessFull(session, signal);

@@ -46,6 +46,14 @@ interface Predecessor {
 /** The name prefixes of entries created by Curator, kazoo and this library. Other znodes rarely match. */
 const GENERATED = /^(?:_c_|[\da-f]{12})/;
 
+/** Removes the znode if `check` rejects. That takes precedence over the failure of the creation. */
+async function unlessRefused(session: Session, check: Promise<void>, creating: Promise<OwnZnode>): Promise<OwnZnode> {
+  const [checked, created] = await Promise.allSettled([check, creating]);
+  if (checked.status === 'fulfilled') return creating;
+  if (created.status === 'fulfilled') cleanUpInBackground(session, remove(session, created.value.path));
+  throw checked.reason;
+}
+
 /** A position in a wait queue: an ephemeral sequential znode. Its predecessors determine when its turn comes. */
 export class Ticket implements OwnZnode {
   readonly path: string;
@@ -79,7 +87,7 @@ export class Ticket implements OwnZnode {
 
   /**
    * Joins the end of the queue. `prefix` must be unique to this call. Missing parents are created, as containers if
-   * `hasContainers` is set.
+   * `hasContainers` is set. No znode is left if `checkPlace` fails, and it adds no round trip.
    */
   static async take(
     session: Session,
@@ -88,6 +96,7 @@ export class Ticket implements OwnZnode {
     data: DataInput,
     signal?: AbortSignal,
     hasContainers = false,
+    checkPlace?: () => Promise<void> | undefined,
   ): Promise<Ticket> {
     const queue = SharedWaitQueue.join(session, parent);
     const isOpening = !queue.isShared;
@@ -102,14 +111,16 @@ export class Ticket implements OwnZnode {
       const options = { mode: 'ephemeralSequential', parents, send: isOpening ? writeTicket : undefined } as const;
       return createOnce(session, childPath(parent, prefix), data, options, signal, sent);
     };
-    const enqueue = (missing: readonly string[]): Promise<OwnZnode> =>
+    const enqueue = (missing: readonly string[], placed?: Promise<void>): Promise<OwnZnode> =>
       hasContainers
-        ? inContainers(session, parent, create, 'data', missing)
-        : withParent(session, parent, create, signal);
+        ? inContainers(parent, create, missing)
+        : withParent(session, parent, () => (placed ? unlessRefused(session, placed, create()) : create()), signal);
     try {
       if (!isOpening) await until(signal, Promise.allSettled([queue.opening]));
-      const missing = hasContainers && isOpening ? missingParents(session, parent) : [];
-      const creating = Array.isArray(missing) ? enqueue(missing) : until(signal, missing).then(enqueue);
+      const placed = checkPlace?.();
+      let missing = hasContainers && isOpening ? missingParents(session, parent) : [];
+      if (hasContainers && placed !== undefined) missing = Promise.all([missing, placed]).then(([paths]) => paths);
+      const creating = Array.isArray(missing) ? enqueue(missing, placed) : until(signal, missing).then(enqueue);
       if (isOpening) queue.opening = creating;
       const own = await creating;
       const ticket = new Ticket(session, own, queue, since);

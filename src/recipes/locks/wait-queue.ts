@@ -1,3 +1,4 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
@@ -9,6 +10,7 @@ import { namesIn } from '../runtime/znodes/reads.ts';
 import { type Contender, contenderOf, inTurn, kindOf, readAll } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
 import { LAYOUTS, type Layout, type QueueLayout } from './layouts.ts';
+import { checkOutsideMaps } from './outside-maps.ts';
 import { signedId } from './signature.ts';
 import { type Report, Ticket } from './ticket.ts';
 
@@ -54,6 +56,7 @@ export function layoutOf(layout: Layout = 'curator'): QueueLayout {
 
 export class WaitQueue {
   readonly path: string;
+  readonly #source: Session | KeptSession;
   readonly #label: DataInput;
   readonly #clock: Clock;
   readonly #layout: QueueLayout;
@@ -63,11 +66,13 @@ export class WaitQueue {
 
   /** `kinds` lists all kinds of entry allowed in the queue, including `kind`. */
   constructor(
+    source: Session | KeptSession,
     path: string,
     { label, layout, clock }: LockOptions & { readonly clock: Clock },
     kind: EntryKind,
     kinds: readonly EntryKind[] = [kind],
   ) {
+    this.#source = source;
     this.path = recipePath(path);
     // Curator fails to list contenders if the data of one is null.
     this.#label = copyOfData(label ?? '');
@@ -85,7 +90,9 @@ export class WaitQueue {
   async take(session: Session, signal: AbortSignal, isBlocking: boolean, report?: Report): Promise<Ticket | undefined> {
     const { before, after, hasContainers } = this.#layout;
     const prefix = `${before}${signedId(session, this.#clock.wall())}${after}${this.#kind.mark}`;
-    const ticket = await Ticket.take(session, this.path, prefix, this.#label, signal, hasContainers);
+    const ticket = await Ticket.take(session, this.path, prefix, this.#label, signal, hasContainers, () =>
+      checkOutsideMaps(this.#source, session, this.path, signal),
+    );
     return (await ticket.turn(this.#kind, this.#family, signal, isBlocking, report)) ? ticket : undefined;
   }
 

@@ -25,6 +25,10 @@ export class OpenMaps {
     return copies;
   }
 
+  has(path: string): boolean {
+    return this.#counts.has(path);
+  }
+
   #change(path: string, by: number): void {
     const count = (this.#counts.get(path) ?? 0) + by;
     if (count === 0) this.#counts.delete(path);

@@ -44,6 +44,7 @@ export const REPLICA_SETTINGS = {
 
   skipAcl: toggle({ default: false, key: 'skipACL' }),
   extendedTypes: toggle({ default: true, key: 'extendedTypesEnabled' }),
+  keepWrittenContainers: toggle({ default: true }),
   enforceQuota: toggle({ default: true, key: 'enforceQuota' }),
   digest: toggle({ default: false, key: 'digest.enabled' }),
   procedureReads: oneOf(['caller', 'all']),

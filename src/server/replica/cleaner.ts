@@ -11,14 +11,16 @@ const MAX_PACE = 20;
 export class Cleaner {
   readonly #tree: ZnodeTree;
   readonly #interval: number;
+  readonly #keepsWritten: boolean;
   /** The rest of the current round; null between rounds. */
   #round: Iterator<number> | null = null;
   #nextRound: number;
   #pace = 1;
 
-  /** A round starts every `interval` ms. `now`: monotonic ms. */
-  constructor(tree: ZnodeTree, interval: number, now: number) {
+  /** A round starts every `interval` ms. `now`: monotonic ms. `keepsWritten`: the option `keepWrittenContainers`. */
+  constructor(tree: ZnodeTree, interval: number, now: number, keepsWritten: boolean) {
     this.#tree = tree;
+    this.#keepsWritten = keepsWritten;
     this.#interval = interval;
     this.#nextRound = now + interval;
   }
@@ -42,7 +44,7 @@ export class Cleaner {
         this.#round = null;
         break;
       }
-      if (!this.#tree.isCleanable(slot, wall)) continue;
+      if (!this.#tree.isCleanable(slot, wall, this.#keepsWritten)) continue;
       const path = this.#tree.table.path(slot);
       if (!isDeleted(path)) paths.push(path);
     }

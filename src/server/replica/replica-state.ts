@@ -300,6 +300,7 @@ export class ReplicaState implements StateMachine {
     const now = this.#host.now();
     this.#preparer = new Preparer(this.tree, {
       extendedTypes: options.extendedTypes,
+      keepWrittenContainers: options.keepWrittenContainers,
       enforceQuota: options.enforceQuota,
       budget: this.#host.budget,
       skipAcl: options.skipAcl,
@@ -312,7 +313,7 @@ export class ReplicaState implements StateMachine {
     this.uncommittedBytes = 0;
     this.#tracker = new SessionTracker(options.tickTime);
     for (const { id, timeout } of this.tree.sessions.values()) this.#tracker.touch(id, timeout, now);
-    this.#cleaner = new Cleaner(this.tree, options.containerCheckInterval, now);
+    this.#cleaner = new Cleaner(this.tree, options.containerCheckInterval, now, options.keepWrittenContainers);
     const isForced = identity.isForcedAfter(epochOf(this.tree.lastZxid));
     this.#embargo = isForced || !this.tree.has(EMBARGO_PATH) ? null : new Embargo(this.tree);
     // A lease lasts half of its session's timeout.

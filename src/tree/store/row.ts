@@ -148,6 +148,15 @@ export function isDisposable(words: Int32Array, now: number): boolean {
   return kind === OwnerKind.ttl && now - numberAt(words, MTIME) > ttlOf(high, low);
 }
 
+/**
+ * Whether a container has been given data or an ACL since its creation, which its deletion would lose. A write of null
+ * does not count, because a double barrier makes one in each round.
+ */
+export function isWrittenContainer(words: Int32Array, hasData: () => boolean): boolean {
+  if (ownerKind(words[OWNER], words[OWNER + 1]) !== OwnerKind.container) return false;
+  return words[AVERSION] !== 0 || (words[VERSION] !== 0 && hasData());
+}
+
 /** The upper half of the stored owner for a znode that a create transaction creates. */
 export function ownerHigh(type: number, ephemeral: boolean, session: Long, ttl: number): number {
   if (type === Op.createContainer) return CONTAINER_HIGH;

@@ -248,7 +248,7 @@ function noGapAfterTrunc(sim: Simulator): Partial<Probe> {
 /** Whether a server's tree has no container that had children and has none. */
 function isClean(sim: Simulator, id: number): boolean {
   const tree = sim.treeOf(id);
-  return [...tree.owners.containers].every((slot) => !tree.isCleanable(slot, 0));
+  return [...tree.owners.containers].every((slot) => !tree.isCleanable(slot, 0, true));
 }
 
 /** Many small runs find more than a few large ones: clients pause long enough for about so many calls in a run. */

@@ -336,14 +336,16 @@ export class ReferenceTree {
   }
 
   /**
-   * The cleaner may delete only containers that have had children, and TTL znodes whose time is
-   * over (docs/internals/protocol/znodes.md#types).
+   * The cleaner may delete only containers that have had children and were not given data or an ACL, and TTL znodes
+   * whose time is over (docs/internals/protocol/znodes.md#types).
    */
   #checkCleanup(path: string, txn: Txn): void {
     const znode = this.#now(path);
     if (znode === null) return;
-    const { stat, kind, ttl } = znode;
-    const over = kind === 'ttl' ? txn.header.time - stat.mtime > ttl : kind === 'container' && stat.cversion > 0;
+    const { stat, kind, ttl, data } = znode;
+    const isWritten = stat.aversion > 0 || (stat.version > 0 && data !== null);
+    const isUnused = kind === 'container' && stat.cversion > 0 && !isWritten;
+    const over = kind === 'ttl' ? txn.header.time - stat.mtime > ttl : isUnused;
     if (!over) this.#fault(txn, `the cleaner deletes ${path}, which has not expired`);
   }
 

@@ -42,8 +42,8 @@ it('is granted to clients in request order', async () => {
   expect(held).toHaveLength(15);
   for (let i = 1; i < held.length; i++) expect(compareZxid(held[i - 1].token, held[i].token)).toBeLessThan(0);
   expect(new Set(held.slice(3, 6).map(({ name }) => name)).size).toBe(3);
-  // The server that is looked at may hear of the last release later. The one child left keeps the directory's data.
-  await sim.until(() => namesIn('/locks/printer').join() === 'persistent');
+  // The server that is looked at may hear of the last release later.
+  await sim.until(() => namesIn('/locks/printer').length === 0);
 });
 
 it('leaves nothing behind when the wait is aborted, and lets the next waiter acquire it', async () => {

@@ -82,6 +82,17 @@ describe('checks of a write, the first failure wins', () => {
     if (err !== 0) expect(txn).toMatchObject({ header: { type: -1 }, body: { type: -1, err }, digest: null });
   });
 
+  it.each([
+    [true, Err.badVersion],
+    [false, 0],
+  ])('with keepWrittenContainers: %s, answers %d to a cleaner that a write has overtaken', (option, err) => {
+    const rig = new Rig({ keepWrittenContainers: option });
+    rig.run(multi(container('/k'), create('/k/child'), { op: 2, path: '/k/child', version: -1 }));
+    expect(rig.cleanable()).toEqual(['/k']);
+    rig.propose(set('/k', 'gold'));
+    expect(rig.propose({ op: 20, path: '/k' }).body).toMatchObject(err === 0 ? { type: 20 } : { err });
+  });
+
   it('refuses sessions that are not open, before anything else, and never the server itself', () => {
     const rig = furnished();
     expect(rig.err(create('bad', { flags: 9 }), session(5))).toBe(Err.sessionExpired);

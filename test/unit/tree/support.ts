@@ -58,7 +58,7 @@ export class Rig {
   cleanable(): string[] {
     const { tree, time } = this;
     return [...tree.owners.disposable()]
-      .filter((slot) => tree.isCleanable(slot, time))
+      .filter((slot) => tree.isCleanable(slot, time, this.#options.keepWrittenContainers ?? true))
       .map((slot) => tree.table.path(slot));
   }
 

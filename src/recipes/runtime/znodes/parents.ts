@@ -1,13 +1,11 @@
 import type { CreateMode, DataInput, MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
-import type { WatchEvent } from '../../../api/watches.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { depthProblem, parentsOf } from '../../../tree/paths.ts';
-import { ignoring, readNow, retried } from '../retry.ts';
+import { ignoring, retried } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
-import { childPath, split } from './own-znode.ts';
-import { statAt } from './reads.ts';
+import { split } from './own-znode.ts';
 
 /** Calls `write`, which creates a child of `parent`. If the parent is missing, creates it and retries. */
 export async function withParent<T>(
@@ -41,44 +39,26 @@ export async function createParent(
   await retried(session, signal, () => session.createPath(parent, data, { signal })).catch(ignoring('NODE_EXISTS'));
 }
 
-/**
- * A child that prevents the removal of a container. Curator sorts it after all lock entries, so it blocks no client.
- */
-const ANCHOR = 'persistent';
-
-/** Makes a container permanent as soon as a client stores data in it. The data would otherwise be deleted with it. */
-class ContainerKeeper {
-  readonly #session: Session;
-
-  constructor(session: Session) {
-    this.#session = session;
-  }
-
-  keepWhenWritten(path: string): void {
-    const session = this.#session;
-    readNow(session, undefined, () => session.getData(path, { watch: this.#changed })).then(
-      ({ stat }) => (stat.version === 0 ? undefined : this.#anchor(childPath(path, ANCHOR)).catch(() => {})),
-      () => {},
-    );
-  }
-
-  async #anchor(path: string): Promise<void> {
-    const session = this.#session;
-    if ((await statAt(session, path)) === null) await retried(session, undefined, () => session.create(path, ''));
-  }
-
-  /** An event alone proves nothing: after a reconnect, a recreated container is reported as changed. */
-  readonly #changed = ({ type, path }: WatchEvent): void => {
-    if (type !== 'deleted') this.keepWhenWritten(path);
-  };
-}
-
 /** How many parents a network session remembers having used. */
 const REMEMBERED = 256;
 
-/** The parents that a session has used, the most recent last. */
-class RecentParents {
-  readonly paths = new Set<string>();
+/** The paths that a session has used most recently. */
+export class RecentPaths {
+  /** The most recent comes last. */
+  readonly #paths = new Set<string>();
+
+  has(path: string): boolean {
+    return this.#paths.has(path);
+  }
+
+  use(paths: readonly string[]): void {
+    const recent = this.#paths;
+    for (const path of paths) {
+      recent.delete(path);
+      recent.add(path);
+    }
+    for (const path of recent) if (recent.size <= REMEMBERED || !recent.delete(path)) break;
+  }
 }
 
 /**
@@ -89,13 +69,9 @@ export function missingParents(session: Session, parent: string): string[] | Pro
   const paths = parent === '/' || depthProblem(parent) !== null ? [] : [...parentsOf(parent), parent];
   const { hasZnode } = internalsOf(session);
   if (hasZnode !== undefined) return paths.slice(paths.findLastIndex(hasZnode) + 1);
-  const recent = runtimeOf(session).one(RecentParents).paths;
+  const recent = runtimeOf(session).one(RecentPaths);
   const unknown = paths.slice(paths.findLastIndex((path) => recent.has(path)) + 1);
-  for (const path of paths) {
-    recent.delete(path);
-    recent.add(path);
-  }
-  for (const path of recent) if (recent.size <= REMEMBERED || !recent.delete(path)) break;
+  recent.use(paths);
   if (unknown.length === 0) return [];
   return Promise.all(unknown.map((path) => session.exists(path))).then(
     (stats) => unknown.slice(stats.findLastIndex((stat) => stat !== null) + 1),
@@ -106,19 +82,16 @@ export function missingParents(session: Session, parent: string): string[] | Pro
 /**
  * Calls `write`, which creates a child of `parent`, until the parents exist. `write` must put the operations that it
  * receives at the start of its transaction. They create the missing parents as containers, which the leader removes
- * when they are empty.
+ * when they are empty, unless they were given data or an ACL.
  *
  * A single transaction is needed for two reasons: the leader cannot remove a container before the child exists, and a
  * crashed client cannot leave a container that never had a child, which would never be removed.
  *
- * With `mayHave: 'data'`, `parent` itself becomes permanent when it is given data, like its ancestors. That adds a
- * child, so it is unsuitable where children are counted. `expected` is the result of {@link missingParents}.
+ * `expected` is the result of {@link missingParents}.
  */
 export async function inContainers<T>(
-  session: Session,
   parent: string,
   write: (parents: readonly MultiOperation[]) => Promise<T>,
-  mayHave?: 'data',
   expected: readonly string[] = [],
 ): Promise<T> {
   let mode: CreateMode = 'container';
@@ -127,13 +100,9 @@ export async function inContainers<T>(
   for (let isGuess = missing.length > 0; ; isGuess = false) {
     try {
       // Not null, because kazoo's semaphore fails on a parent whose data is null.
-      const result = await write(
+      return await write(
         missing.map((path): MultiOperation => ({ type: 'create', path, data: path === parent ? '' : null, mode })),
       );
-      for (const path of missing)
-        if (mode === 'container' && (path !== parent || mayHave === 'data'))
-          runtimeOf(session).one(ContainerKeeper).keepWhenWritten(path);
-      return result;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
       const { code, outcome, path = '' } = error;

@@ -42,6 +42,7 @@ describe('a file without server lines', () => {
       tickTime: 3000,
       digest: true,
       extendedTypes: false,
+      keepWrittenContainers: false,
       enforceQuota: false,
       insecure: 'warn',
     });

@@ -81,6 +81,7 @@ test('defaults are filled in', () => {
     audit: null,
     skipAcl: false,
     extendedTypes: true,
+    keepWrittenContainers: true,
     enforceQuota: true,
     insecure: false,
     digest: false,

@@ -12,7 +12,7 @@ function expired() {
   const rig = new Rig({ extendedTypes: true });
   for (let i = 0; i < ZNODES; i++) rig.run(ttl(`/t${i}`, i < ZNODES - 1200 ? 1e9 : 1));
   rig.time += 1000;
-  return { rig, cleaner: new Cleaner(rig.tree, INTERVAL, 0) };
+  return { rig, cleaner: new Cleaner(rig.tree, INTERVAL, 0, true) };
 }
 
 test('a round finds each znode once, in batches', () => {
