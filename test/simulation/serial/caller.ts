@@ -44,6 +44,7 @@ export interface Stage {
   readonly chance: Chance;
   readonly recorder: Recorder;
   readonly endings: Endings;
+  readonly callers: Caller[];
   /** The number of unique names so far. */
   names: number;
   /** The latest hold of any caller's lock. Every session uses it, so that writes race its release. */

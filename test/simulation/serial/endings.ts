@@ -18,10 +18,10 @@ export class Endings {
   }
 
   /** Closes the current session of an instance that keeps its session, or pauses the instance until that has expired. */
-  endOne(instances: readonly Instance[], chance: Chance): void {
+  endOne(instances: readonly Instance[], chance: Chance, expiries = 0.3): void {
     const instance = chance.pick(instances.filter(({ session }) => 'current' in session));
     if (instance === undefined || this.since(instance, this.#sim.now)) return;
-    const over = this.#end(instance, chance.chance(0.3)).then(() => void (ending.endedAt = this.#sim.now));
+    const over = this.#end(instance, chance.chance(expiries)).then(() => void (ending.endedAt = this.#sim.now));
     const ending = { instance, over, endedAt: Infinity };
     this.#all.push(ending);
   }

@@ -63,10 +63,12 @@ export async function runEpisode(
     chance,
     recorder,
     endings: new Endings(sim),
+    callers: [],
     names: 0,
   };
   const chosen = chance.shuffle(instances).slice(0, chance.between(2, 4));
-  const callers = chosen.map((instance) => new Caller(instance, stage));
+  const { callers } = stage;
+  callers.push(...chosen.map((instance) => new Caller(instance, stage)));
   if (stage.mix.consumers === 'single') for (const caller of callers.slice(1)) caller.mayConsume = false;
   const violation = (rule: string, lines: readonly string[]): Error =>
     new HistoryViolation(
@@ -83,7 +85,7 @@ export async function runEpisode(
   const work = stage.mix.hasVolleys
     ? actInVolleys(sim, callers, stage, () => ACTIONS[chance.pick(stage.mix.actions)])
     : act(callers, stage);
-  const endOne = (): void => stage.endings.endOne(chosen, chance);
+  const endOne = (): void => stage.endings.endOne(chosen, chance, stage.mix.expiries);
   const timers = stage.mix.endsSessions ? [100, 500].map((ms) => sim.clock.setTimer(chance.below(ms), endOne)) : [];
   await faults.during(work, STORM);
   for (const pending of timers) sim.clock.clearTimer(pending);

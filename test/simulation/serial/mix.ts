@@ -56,6 +56,8 @@ export interface Mix {
   readonly hasVolleys?: boolean;
   /** Whether sessions are closed or expire. The consumers must be `impatient`, because no history shows all claims. */
   readonly endsSessions?: boolean;
+  /** The share of those sessions that expire. @default 0.3 */
+  readonly expiries?: number;
 }
 
 /** Each theme replaces parts of a random mix. */
@@ -118,7 +120,8 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
     keys: 1,
   },
   'expired work': {
-    actions: [...LATE, 'set', 'setCount', 'setValue'],
+    actions: [...LATE, 'lateWork', 'lateWork', 'set', 'setCount', 'setValue'],
+    expiries: 1,
     traits: {},
     maps: 1,
     keys: 1,

@@ -25,10 +25,10 @@ interface Target {
 const sessionOf = ({ instance: { session } }: Caller): Promise<Session> | Session =>
   'set' in session ? session : session.ready();
 
-function drawTarget(caller: Caller): Target {
+function targetsOf(caller: Caller, key: string): Target[] {
   const { chance, counts, maps, stage, value } = caller;
-  const [[map], key, znode] = [maps, `k${chance.below(stage.mix.keys)}`, `${stage.root}/znode`];
-  return chance.pick<Target>([
+  const [[map], znode] = [maps, `${stage.root}/znode`];
+  return [
     {
       on: `m0/${key}`,
       replace: (next, options) =>
@@ -56,7 +56,7 @@ function drawTarget(caller: Caller): Target {
         return result.type === 'getData' ? result.value.text() : undefined;
       },
     },
-  ]);
+  ];
 }
 
 export function setZnode(caller: Caller): Promise<Call> {
@@ -69,8 +69,8 @@ export function setZnode(caller: Caller): Promise<Call> {
   return caller.call('session.set', perform, SESSION_ERRORS);
 }
 
-/** One write of `work`. If it starts before the loss, it need not be judged. */
-function write(caller: Caller, target: Target, work: string, isLate: boolean): Promise<Call> {
+/** One write of `work`, or of no work. Only one that starts after the loss must be judged. */
+function write(caller: Caller, target: Target, work: string | undefined, isLate: boolean): Promise<Call> {
   const { on, remove, add } = target;
   const [value, amount] = [caller.unique('9'), caller.chance.between(1, 99_999)];
   const may = (result: boolean): Step => ({ op: 'may', on, work, result });
@@ -89,7 +89,7 @@ function write(caller: Caller, target: Target, work: string, isLate: boolean): P
     });
     return steps;
   };
-  const name = isLate ? 'late write' : 'write before a loss';
+  const name = isLate ? 'late write' : 'write beside a loss';
   if (on === 'znode') return caller.call(name, (might) => perform(might, {}), SESSION_ERRORS);
   return caller.write(name, undefined, ({ might, options }) => perform(might, options), UNFENCED);
 }
@@ -128,7 +128,8 @@ const underLock: Runner = async (caller, body) => {
  */
 export async function lateWork(caller: Caller): Promise<void> {
   const { chance, instance, stage } = caller;
-  const [target, work] = [drawTarget(caller), caller.unique('work')];
+  const [key, kind, work] = [`k${chance.below(stage.mix.keys)}`, chance.below(4), caller.unique('work')];
+  const target = targetsOf(caller, key)[kind];
   const { on } = target;
   const lost = Promise.withResolvers<void>();
   const recordLoss = () => caller.call('loss', () => lost.promise.then(() => [{ op: 'lose', on, work }]));
@@ -137,7 +138,14 @@ export async function lateWork(caller: Caller): Promise<void> {
   const id = (await sessionOf(caller)).id;
   const closing = loss && stage.endings.closing(instance, id, 600).then(() => stage.endings.since(instance, Infinity));
   let isStarted = false;
-  void closing?.then((isEnding) => isEnding && isStarted && lost.resolve());
+  // The successor writes while the instance of the work can still be paused.
+  const succession = closing?.then(async (isEnding) => {
+    if (!isEnding || !isStarted) return;
+    lost.resolve();
+    await loss;
+    const other = chance.pick(stage.callers.filter((one) => one !== caller));
+    await write(other, targetsOf(other, key)[kind], undefined, false);
+  });
   await chance.pick([asJob, underLock])(caller, async (lose) => {
     isStarted = true;
     await (closing ?? caller.pause());
@@ -157,7 +165,7 @@ export async function lateWork(caller: Caller): Promise<void> {
     }
   });
   lost.resolve();
-  await loss;
+  await Promise.all([loss, succession]);
   const read: Perform = async () => [{ op: 'get', on, value: seen(await target.read()) }];
   await caller.call('read after late work', read, on === 'znode' ? SESSION_ERRORS : []);
 }
