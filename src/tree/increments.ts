@@ -20,7 +20,7 @@ export interface IncrementTerms {
   readonly format: NumberFormat;
   /** The data of the expiry znode of a map's key. Without it, the key does not expire. */
   readonly expiry: string | undefined;
-  /** Whether a key that exists keeps its deadline instead. */
+  /** Whether a key that has a deadline keeps it instead. */
   readonly keepsExpiry: boolean;
   /** Whether it is applied even while other sessions are queueing to update its znode. */
   readonly insists: boolean;
@@ -113,8 +113,8 @@ export class Increments {
 
     const data = terms.format.write(sum);
     // An expiry applies only if the same transaction wrote the entry, so a deadline that is kept is stored again.
-    const kept = deadline === Number.POSITIVE_INFINITY ? undefined : `${deadline}`;
-    const lifetime = isLive && terms.keepsExpiry ? kept : terms.expiry;
+    const hasDeadline = isLive && deadline !== Number.POSITIVE_INFINITY;
+    const lifetime = hasDeadline && terms.keepsExpiry ? `${deadline}` : terms.expiry;
     const err =
       entry !== null && expiry === null && lifetime === undefined
         ? this.#setData(entry, data)

@@ -69,6 +69,9 @@ export function repeatable<Value, T>(path: string, fn: (value: Value) => T, canA
   });
 }
 
+/** Whether the code on the stack belongs to such a function. */
+export const isInRepeatable = (): boolean => runs.current !== undefined;
+
 /**
  * Runs what belongs neither to such a function nor to the caller's work (late-work.ts) although they have caused it,
  * such as a listener or a request of a recipe.

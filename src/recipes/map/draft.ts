@@ -8,7 +8,8 @@ import type { LastWrite } from '../../client/session/late-work.ts';
 import { unrepeated } from '../../client/session/repeatable.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
-import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
+import { bytesOf, type Codec, decoded } from '../values/codecs.ts';
+import { replaced } from '../values/revisions.ts';
 import { type Contents, isSame, type Revision, type Stamp } from './contents.ts';
 import type { CallDivision, KeyedCall } from './division.ts';
 import { addExpiry, addPut, type Put } from './entry-writes.ts';
@@ -45,20 +46,21 @@ export function expiryOf(options: Lifetime | undefined, path: string): string | 
   return `+${Math.ceil(ttl)}`;
 }
 
-/** Whether an `update` or an `increment` with these options keeps the deadline of a key that exists. */
+/** Whether an `update` or an `increment` with these options keeps the deadline of a key that has one. */
 export const keepsExpiry = (options: Lifetime | undefined): boolean => options?.keepTtl ?? options?.ttl === undefined;
 
-/** Encodes a value. Throws BAD_ARGUMENTS. */
+/** Encodes a value, which the caller can have derived from the data `source`. Throws BAD_ARGUMENTS. */
 export function putOf<Input>(
   { layout, codec }: MapParts<unknown, Input>,
   key: string,
   value: Input,
   options: Lifetime | undefined,
+  source?: Put['data'],
 ): Put {
   checkKey(key, layout.path);
   const path = layout.entryOf(key);
   const expiry = expiryOf(options, path);
-  return { data: encoded(codec, value, path), expiry };
+  return { data: replaced(codec, source, value, path), expiry };
 }
 
 /** What the calls of an attempt have done with one key. */
@@ -186,9 +188,10 @@ export class Draft<T, Input> {
     return Math.ceil((this.parts.contents.deadlineOf(key) ?? Number(expiry)) - this.#now);
   }
 
-  /** With `keepsExpiry`, an existing key keeps its expiry. Otherwise the key is written without being read. */
+  /** With `keepsExpiry`, a key that has a deadline keeps it. Otherwise the key is written without being read. */
   set(key: string, put: Put, keepsExpiry = false): void {
-    this.#write(key, keepsExpiry && this.has(key) ? { data: put.data, expiry: this.#expiryOf(key) } : put);
+    const kept = keepsExpiry && this.has(key) ? this.#expiryOf(key) : undefined;
+    this.#write(key, kept === undefined ? put : { data: put.data, expiry: kept });
   }
 
   /** An expiry applies only if its transaction has written the entry, so the same data is stored again. */

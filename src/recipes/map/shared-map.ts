@@ -28,11 +28,13 @@ import { timeOf } from '../runtime/time.ts';
 import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
-import { type Codec, checkedCodec, roundTrip } from '../values/codecs.ts';
-import { withUnknownFields } from '../values/unknown-fields.ts';
+import { type Codec, checkedCodec } from '../values/codecs.ts';
+import { updated } from '../values/revisions.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
+import { DirectReads, running } from './direct-reads.ts';
 import { expiryOf, keepsExpiry, type MapParts, putOf, versionOf } from './draft.ts';
+import type { Put } from './entry-writes.ts';
 import { IncrementWrite } from './increment-write.ts';
 import { checkKey, MapLayout } from './layout.ts';
 import { type MapListOptions, rangeOf } from './list-options.ts';
@@ -218,32 +220,32 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   /** The value of a key. Undefined if there is none or it has expired. Throws if the entry is {@link unreadable}. */
   get(key: string): T | undefined {
-    return this.#contents.get(key);
+    return running.reads === undefined ? this.#contents.get(key) : running.reads.get(this.#parts, key);
   }
 
   /** Whether a key exists, even if its entry is {@link unreadable}. */
   has(key: string): boolean {
-    return this.#contents.has(key);
+    return (running.reads?.draftFor(this.#parts, key) ?? this.#contents).has(key);
   }
 
   /** The number of keys. */
   get size(): number {
-    return this.#contents.size;
+    return this.#all('size').size;
   }
 
   /** The keys, in no particular order. As with a `Map`, an iteration that yields can see later changes. */
   keys(): ReturnType<Map<string, T>['keys']> {
-    return this.#contents.keys();
+    return this.#all('keys').keys();
   }
 
   /** The values, in the order of {@link keys}. Like {@link get}, it throws at an unreadable entry. */
   *values(): ReturnType<Map<string, T>['values']> {
-    for (const [, value] of this.#contents.entries()) yield value;
+    for (const [, value] of this.#all('values').entries()) yield value;
   }
 
   /** The keys with their values, in the order of {@link keys}. */
   entries(): ReturnType<Map<string, T>['entries']> {
-    return this.#contents.entries();
+    return this.#all('an iteration').entries();
   }
 
   /** The same as {@link entries}. */
@@ -261,7 +263,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * Like {@link get}, it throws if an entry of the page is unreadable.
    */
   list(options?: MapListOptions): [key: string, value: T][] {
-    const page = this.#contents.list(rangeOf(options, this.path));
+    const page = this.#all('list').list(rangeOf(options, this.path));
     if (page === undefined) throw badArgument(NOT_ORDERED, this.path);
     return page;
   }
@@ -271,11 +273,15 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * changes with every write.
    */
   versionOf(key: string): string | undefined {
+    const draft = running.reads?.draftFor(this.#parts, key);
+    if (draft !== undefined) return draft.versionOf(key);
     return this.#contents.hasExpired(key) ? undefined : versionOf(this.#contents.revisions.get(key));
   }
 
   /** The ms until a key expires: Infinity if it does not, and undefined if it does not exist. */
   ttlOf(key: string): number | undefined {
+    const draft = running.reads?.draftFor(this.#parts, key);
+    if (draft !== undefined) return draft.ttlOf(key);
     const contents = this.#contents;
     const left = Math.ceil((contents.deadlineOf(key) ?? Number.POSITIVE_INFINITY) - Math.max(0, contents.time.now));
     return left > 0 && contents.has(key) ? left : undefined;
@@ -309,6 +315,12 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       };
       return inSession(this.#source(), signal, sync, true);
     });
+  }
+
+  /** The contents, for a read of all keys. Throws BAD_ARGUMENTS in the function of an update or a transaction. */
+  #all(call: string): Contents<T> {
+    running.reads?.checkReadOfAll(this.#parts, call);
+    return this.#contents;
   }
 
   // ---- writes ----
@@ -358,7 +370,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * Atomically replaces a value with `change(value)`, and resolves to the result. `change` gets a copy of the value, or
    * `undefined` for a missing key, and only then can it return `undefined`. It must be synchronous. It is called again
    * after a conflict, so it should have no side effects, and a write that it starts fails the call. Rejects with
-   * MARSHALLING_ERROR if the entry cannot be decoded. Fields that the schema strips are retained, except in arrays.
+   * MARSHALLING_ERROR if the entry cannot be decoded. A field that it only copies keeps its stored form, and
+   * stored fields that the schema ignores are retained. It can read this map as a {@link transaction} can.
    */
   update(key: string, change: (value: T | undefined) => Input, options?: MapWriteOptions): Promise<T>;
   /** With a function that can leave a missing key missing. */
@@ -381,12 +394,12 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const body = (attempt: Attempt): T | undefined => {
       const draft = attempt.draftOf(parts);
       const seen = draft.get(key);
-      const value = this.#synchronous(changed(seen));
+      const value = this.#synchronous(new DirectReads(attempt, parts).during(changed, seen));
       if (value === undefined && seen === undefined) return undefined;
       if (value === undefined) throw badArgument(NO_RETURN, parts.layout.entryOf(key));
-      const stored = roundTrip(parts.codec, value, parts.layout.entryOf(key));
-      const data = withUnknownFields(parts.codec, () => (seen === undefined ? null : draft.dataOf(key)), stored);
-      draft.set(key, { data, expiry }, keeps);
+      const old = (): Put['data'] | null => (seen === undefined ? null : draft.dataOf(key));
+      const stored = updated(parts.codec, old, value, parts.layout.entryOf(key));
+      draft.set(key, { data: stored.data, expiry }, keeps);
       return stored.value;
     };
     return this.#submit({ key, body }, options, key);
@@ -412,7 +425,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * Atomically reads and writes keys of this and other maps, puts elements into queues and completes a delivery.
    * Resolves to what `body` returns. If it throws, nothing is written. `body` must be synchronous. It is called again if
    * a key that it read has changed or an id that it put is in use, so it should have no side effects, and a write that
-   * it starts without `tx` fails the call.
+   * it starts without `tx` fails the call. A direct read of one key of its maps counts as a read through `tx`, and a
+   * read of all their keys, such as `size` or `list`, throws BAD_ARGUMENTS.
    */
   async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WriteOptions): Promise<Result> {
     this.#checkFunction(body);
@@ -420,7 +434,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const repeated = repeatable(this.path, body);
     const answers = new PutAnswers();
     const run = (attempt: Attempt): Result =>
-      this.#synchronous(DraftTransaction.run(attempt, this.#parts, answers, repeated));
+      DraftTransaction.run(attempt, this.#parts, answers, (tx) => this.#synchronous(repeated(tx)));
     return this.#submit({ key: undefined, body: run }, options);
   }
 

@@ -1,12 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { show } from '../../base/validation/values.ts';
 import { currentPayer } from '../../client/session/announcements.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
-import { isSameSession } from '../../client/session/internals.ts';
 import type { Claim } from '../queues/claim.ts';
 import type { Completion, Delivery } from '../queues/delivery.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
@@ -14,6 +12,8 @@ import { QUEUE_PARTS } from '../queues/transacted.ts';
 import { QUEUE_USAGES } from '../queues/usages.ts';
 import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import type { Attempt } from './attempt.ts';
+import { Copies } from './copies.ts';
+import { DirectReads } from './direct-reads.ts';
 import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
 import { checkKey } from './layout.ts';
 import { checkRoomForResult } from './memory-guards.ts';
@@ -28,7 +28,7 @@ export interface MapWriteOptions extends WriteOptions {
    * @default Infinity; `update` and `increment` keep the key's expiry
    */
   readonly ttl?: number | undefined;
-  /** Keeps the expiry of a key that exists, so that `ttl` applies only when the key is created. @default false */
+  /** Keeps the deadline of a key that has one, so that `ttl` applies only to a key without a deadline. @default false */
   readonly keepTtl?: boolean | undefined;
 }
 
@@ -37,7 +37,10 @@ export interface MapWriteOptions extends WriteOptions {
  * involves must use the same node or session.
  */
 export interface MapTransaction<T, Input = T> {
-  /** Throws MARSHALLING_ERROR if the entry cannot be decoded. */
+  /**
+   * Returns the transaction's own copy of the value. If the function changes it and does not `set` or `delete` its key,
+   * the transaction rejects with BAD_ARGUMENTS. Throws MARSHALLING_ERROR if the entry cannot be decoded.
+   */
   get(key: string): T | undefined;
   /** Whether the entry exists, even if it cannot be decoded. */
   has(key: string): boolean;
@@ -79,8 +82,8 @@ interface Life {
   /** The path of a map that gets a new key. */
   grown?: string;
   readonly answers: PutAnswers;
-  /** What `get` has returned, by path. A repeated read returns the same objects, which the function might compare. */
-  readonly copies: Map<string, unknown>;
+  readonly copies: Copies;
+  readonly reads: DirectReads;
   isOver: boolean;
   completed?: Claim;
 }
@@ -103,10 +106,13 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     answers: PutAnswers,
     body: (tx: MapTransaction<T, Input>) => Result,
   ): Result {
-    const tx = new DraftTransaction(attempt, parts, { answers, copies: new Map(), isOver: false });
+    const copies = new Copies();
+    const reads = new DirectReads(attempt, parts, copies);
+    const tx = new DraftTransaction(attempt, parts, { answers, copies, reads, isOver: false });
     answers.startRun();
     try {
-      const result = body(tx);
+      const result = reads.during(body, tx);
+      copies.checkStored();
       const { completed, grown } = tx.#life;
       if (completed !== undefined && grown !== undefined) checkRoomForResult(parts.source(), grown);
       return result;
@@ -116,8 +122,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   }
 
   get(key: string): T | undefined {
-    const draft = this.#draftFor(key);
-    return getOrAdd(this.#life.copies, this.#parts.layout.entryOf(key), () => draft.get(key)) as T | undefined;
+    return this.#life.copies.get(this.#draftFor(key), key) as T | undefined;
   }
 
   has(key: string): boolean {
@@ -134,8 +139,11 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
 
   set(key: string, value: Input, options?: MapWriteOptions): void {
     checkOptions(MAP_USAGES.txSet, options);
-    this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
-    this.#life.copies.delete(this.#parts.layout.entryOf(key));
+    const draft = this.#draftFor(key);
+    const { copies } = this.#life;
+    const path = this.#parts.layout.entryOf(key);
+    draft.set(key, putOf(this.#parts, key, value, options, copies.sourceOf(path, value)), options?.keepTtl);
+    copies.replaced(path, value);
     if (this.#parts.contents.has(key)) return;
     this.#life.grown = this.#parts.layout.path;
     if (currentPayer() !== undefined) checkRoomForResult(this.#parts.source(), this.#life.grown);
@@ -148,7 +156,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   delete(key: string, options?: object): boolean {
     checkOptions(MAP_USAGES.txDelete, options);
     const existed = this.#draftFor(key).delete(key);
-    this.#life.copies.delete(this.#parts.layout.entryOf(key));
+    this.#life.copies.replaced(this.#parts.layout.entryOf(key));
     return existed;
   }
 
@@ -160,6 +168,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     const twin = [this.#parts, ...this.#attempt.drafts.keys()].find(({ layout }) => layout.path === given.layout.path);
     if ((twin ?? given) !== given)
       throw badArgument('a transaction can use only one SharedMap for each path', given.layout.path);
+    this.#life.reads.join(given);
     return new DraftTransaction(this.#attempt, given as MapParts<Other, OtherInput>, this.#life);
   }
 
@@ -170,6 +179,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     this.#checkSource(part.source, part.path);
     checkOptions(QUEUE_USAGES.txPut, options);
     const batch = part.batchOf(element, options);
+    this.#life.copies.stored(element);
     if (batch.id === undefined) return void this.#attempt.put(part, batch);
     const answer = this.#life.answers.ask(part, batch.id.id);
     if (answer !== undefined) this.#attempt.put(part, { confirm: answer.confirm, ...batch });
@@ -208,8 +218,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
 
   /** Another session could have other rights, another chroot or another ensemble. */
   #checkSource(source: Session | KeptSession, path: string): void {
-    const current = ('current' in source ? source.current : source) ?? source;
-    if (source !== this.#parts.source() && !isSameSession(current, this.#attempt.session))
+    if (!this.#life.reads.usesSession(source))
       throw badArgument('all recipes in a transaction must use the same node or session', path);
   }
 }

@@ -7,17 +7,8 @@ import { recipePath } from '../runtime/options.ts';
 import { hasCode, retried } from '../runtime/retry.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
-import {
-  bytesOf,
-  type Codec,
-  checkedCodec,
-  decoded,
-  encoded,
-  encodedInitial,
-  roundTrip,
-  type Stored,
-} from './codecs.ts';
-import { withUnknownFields } from './unknown-fields.ts';
+import { bytesOf, type Codec, checkedCodec, decoded, encoded, encodedInitial, type Stored } from './codecs.ts';
+import { updated } from './revisions.ts';
 
 /** A value with its version. */
 export interface Versioned<T> {
@@ -91,8 +82,7 @@ export class ValueZnode<T, Input = T> {
 
   /** Like `encode`, for an update of the `old` data. It has the value that readers get. */
   updated(old: Data, value: Input): Stored<T> {
-    const stored = roundTrip(this.#codec, value, this.path);
-    return { ...stored, data: withUnknownFields(this.#codec, () => old, stored) };
+    return updated(this.#codec, () => (old?.length ? old : this.#initialData), value, this.path);
   }
 
   /**

@@ -125,7 +125,7 @@ function apply(before: State, step: Step, call: Call): State | false {
     }
     case 'add':
     case 'set': {
-      const lifetime = step.keepTtl && entry ? entry.lifetime : lifetimeOf(call, step.ttl);
+      const lifetime = (step.keepTtl ? entry?.lifetime : undefined) ?? lifetimeOf(call, step.ttl);
       return withKey(state, step.on, {
         value: step.op === 'set' ? step.value : `${Number(value) + step.amount}`,
         lifetime,

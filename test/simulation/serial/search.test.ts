@@ -101,6 +101,11 @@ const CASES: Record<string, (isRight: boolean) => Call[]> = {
     at(105, get(ok ? 'x' : null)),
   ],
   'a write keeps a deadline only on request': (ok) => [LEASE, at(2, set('y', { keepTtl: ok })), at(200, get(null))],
+  'a key without a deadline gets the ttl of a write that keeps deadlines': (ok) => [
+    at(0, set('x')),
+    at(2, set('y', { ttl: 100, keepTtl: true })),
+    at(9000, get(ok ? null : 'y')),
+  ],
   'an element is not lost': (ok) => inTurn(put('x'), ok ? take('x') : [], EMPTY),
   'an element has one holder': (ok) =>
     inTurn(put('x'), take('x'), ok ? { op: 'release', on: 'q', hold: 'x' } : [], take('x')),

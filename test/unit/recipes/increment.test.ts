@@ -112,7 +112,7 @@ it('keeps, sets and removes a deadline as update does', async () => {
     seen.push(seconds('a'));
     await bed.sim.advance(1000);
   }
-  expect(seen).toEqual([10, 9, 8, 20, Infinity, Infinity, 10, Infinity]);
+  expect(seen).toEqual([10, 9, 8, 20, Infinity, 10, 10, Infinity]);
   expect(bed.sim.node(1).tree.exists('/map/.map/expires-a')).toBeUndefined();
   for (const [i, first] of steps.entries())
     for (const [j, second] of steps.entries()) {

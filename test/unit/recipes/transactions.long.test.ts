@@ -329,6 +329,26 @@ describe('a deadline', () => {
     await sim.until(() => !tree().exists('/map/k'));
   });
 
+  it.each(
+    Object.entries({
+      set: (map) => map.set('k', 1, window),
+      trySet: (map) => map.trySet('k', 1, map.versionOf('k'), window),
+      update: (map) => map.update('k', (n) => n + 1, window),
+      increment: (map) => map.increment('k', 1, window),
+      'increment in the round of an update': (map) =>
+        Promise.all([map.update('k', (n) => n), map.increment('k', 1, window)]),
+      transaction: (map) => map.transaction((tx) => tx.set('k', 1, window)),
+    }),
+  )('starts a window for a key without a deadline with %s', async (_, hit) => {
+    const map = await open(sim.node(1));
+    await sim.run(map.set('k', 0));
+    await sim.run(Promise.all([map.update('k', (n) => n), map.set('k', 0, { keepTtl: true }), map.increment('k', 0)]));
+    expect(map.ttlOf('k')).toBe(Infinity);
+    await sim.run(hit(map));
+    expect(map.ttlOf('k')).toBeLessThanOrEqual(1000);
+    await sim.until(() => !tree().exists('/map/k'));
+  });
+
   it('can be renewed and removed, but not after it has passed', async () => {
     const map = await open(sim.node(1));
     await sim.run(Promise.all([...'abc'].map((key) => map.set(key, 1, { ttl: 1000 }))));

@@ -75,7 +75,7 @@ describe.each([
     };
     await Promise.all([accounts.update('ada', charge), accounts.update('ada', charge)]);
     await accounts.transaction((tx) => tx.set('ada', charge(tx.get('ada'))));
-    await accounts.transaction((tx) => void charge(tx.get('ada')));
+    await expect(accounts.transaction((tx) => void charge(tx.get('ada')))).rejects.toThrow('without storing it');
     expect({ ...accounts.get('ada') }).toEqual({ balance: 10, cards: [{ limit: 4 }] });
     expect({ ...before }).toEqual({ balance: 100, cards: [{ limit: 1 }] });
   });

@@ -6,7 +6,7 @@ import { textOfIncrements } from '../../../tree/sections.ts';
 import { runtimeOf } from '../runtime.ts';
 import type { Increment, Plan } from './plan.ts';
 import type { Round } from './round.ts';
-import type { Addition, WriteCall } from './write-call.ts';
+import type { WriteCall } from './write-call.ts';
 
 /*
  * A call that has an *addition* starts as a blind one, and the leader computes its result (tree/increments.ts). If the
@@ -55,12 +55,16 @@ export class IncrementOf<Call extends WriteCall> implements Increment<Call> {
     return calls.length === 1 ? `${amountOf(calls[0])}` : calls.map(amountOf).join();
   }
 
-  /** Only the first call can create the key, so it decides the expiry unless a later one replaces that. */
-  get decisive(): Addition {
+  /** The terms that leave the same deadline as the calls would in turn. */
+  get terms(): Omit<IncrementTerms, 'insists'> {
     const { calls } = this;
-    let at = calls.length - 1;
-    while (at > 0 && calls[at].write.addition!.keepsExpiry) at--;
-    return calls[at].write.addition!;
+    let { format, expiry, keepsExpiry } = calls[0].write.addition!;
+    for (let at = 1; at < calls.length; at++) {
+      const next = calls[at].write.addition!;
+      expiry = next.keepsExpiry ? (expiry ?? next.expiry) : next.expiry;
+      keepsExpiry &&= next.keepsExpiry;
+    }
+    return { format, expiry, keepsExpiry };
   }
 
   computed(before: number): void {
@@ -90,10 +94,10 @@ export function withIncrements<Call extends WriteCall>(
   if (support.isLacking) return readFirst(waiting);
   const fields: string[] = [];
   let last: IncrementTerms | undefined;
-  for (const { calls, name, amounts, decisive } of increments) {
+  for (const { calls, name, amounts, terms } of increments) {
     // A call gives way only once, so that it cannot starve either.
     const insists = calls[0].givesWay;
-    const { format, expiry, keepsExpiry } = decisive;
+    const { format, expiry, keepsExpiry } = terms;
     const isSame =
       last?.format === format && last.expiry === expiry && last.keepsExpiry === keepsExpiry && last.insists === insists;
     fields.push(name, amounts, isSame ? '' : textOfTerms((last = { format, expiry, keepsExpiry, insists })));

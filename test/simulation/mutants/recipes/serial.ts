@@ -190,8 +190,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'the window of a rate limit never ends, or starts again',
     plan: 'recipes',
     file: 'src/tree/increments.ts',
-    find: 'isLive && terms.keepsExpiry ? kept : terms.expiry',
-    replace: 'terms.expiry',
+    find: 'hasDeadline && terms.keepsExpiry ?',
+    replace: 'false ?',
     seeds: 60,
   },
   {

@@ -59,14 +59,16 @@ export function trySet(caller: Caller): Promise<Call> {
 export function update(caller: Caller): Promise<Call> {
   const [{ map, key, on }, ttl, throws] = [drawKey(caller), drawTtl(caller), caller.draws('throw')];
   const value = caller.chance.chance(0.15) ? undefined : caller.unique();
+  const other = caller.chance.chance(0.3) ? drawKey(caller) : undefined;
   const writes: Step[] = value === undefined ? [] : [{ op: 'set', on, value, keepTtl: true, ...ttl }];
   return caller.write('map.update', on, async ({ options, might, pad }) => {
     let steps: Step[] = [];
     let lacksResult = false;
     const change = (old: string | undefined): string | undefined => {
-      const read: Step = { op: 'get', on, value: seen(old) };
-      if (throws) throw new Refusal([read]);
-      steps = [read, ...writes];
+      const reads: Step[] = [{ op: 'get', on, value: seen(old) }];
+      if (other?.map === map) reads.push({ op: 'get', on: other.on, value: seen(map.get(other.key)) });
+      if (throws) throw new Refusal(reads);
+      steps = [...reads, ...writes];
       lacksResult = value === undefined && old !== undefined;
       if (value !== undefined) might(steps);
       return value && pad(value);

@@ -26,7 +26,8 @@ function keyPart(caller: Caller, kind: 'get' | 'set' | 'any'): Part {
     { op: 'has', on, result: tx.expire(key, ttl!) },
     { op: 'expire', on, ttl: ttl! },
   ];
-  const any = caller.chance.pick([get, get, has, set, replace, create, remove, ttl ? renew : replace]);
+  const direct: Part = () => [{ op: 'get', on, value: seen(map.get(key)) }];
+  const any = caller.chance.pick([get, direct, has, set, replace, create, remove, ttl ? renew : replace]);
   const part = { get, set, any }[kind];
   return (tx, pad) => part(tx.in(map), pad);
 }
