@@ -74,13 +74,20 @@ export interface ProcedureResult<Result = unknown> {
 
 /**
  * The type of a `T` after a JSON round trip. A `Date` becomes a string, and methods are dropped. What JSON would lose,
- * such as a `bigint`, a `Uint8Array` or a `Map`, is refused and becomes `never`.
+ * such as a `bigint`, a `Long`, a `Uint8Array` or a `Map`, is refused and becomes `never`.
  */
 export type JsonOf<T> = unknown extends T
   ? T
   : T extends string | number | boolean | null
     ? T
-    : T extends bigint | ArrayBufferView | ArrayBuffer | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | RegExp
+    : T extends
+          | bigint
+          | Long
+          | ArrayBufferView
+          | ArrayBuffer
+          | ReadonlyMap<unknown, unknown>
+          | ReadonlySet<unknown>
+          | RegExp
       ? never
       : // biome-ignore lint/suspicious/noConfusingVoidType: `void` also covers `undefined`
         T extends void | symbol | ((...args: never) => unknown)

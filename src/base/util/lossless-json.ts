@@ -1,3 +1,5 @@
+import { orUndefined } from './exceptions.ts';
+import { gottenFrom, hasPrivateFields } from './instances.ts';
 import { MAX_JSON_DEPTH } from './json.ts';
 
 /*
@@ -50,8 +52,8 @@ function lossIn(value: unknown, depth: number, isReplacement = false): Loss | un
     }
     return undefined;
   }
-  if (Object.getPrototypeOf(value) !== Object.prototype && hidesContent(value))
-    return lost(`an instance of ${classOf(value)}`, adviceFor(value));
+  const ofInstance = Object.getPrototypeOf(value) === Object.prototype ? undefined : lossOfInstance(value);
+  if (ofInstance !== undefined) return ofInstance;
   for (const key of Object.keys(value)) {
     const field = (value as Record<string, unknown>)[key];
     const loss = field === undefined ? undefined : lossIn(field, depth + 1);
@@ -67,12 +69,27 @@ function below(key: string | number, loss: Loss): Loss {
 
 const classOf = (value: object): string => value.constructor?.name ?? 'a class';
 
+/** Undefined if the enumerable fields of an object can stand for it. */
+export function lossOfInstance(value: object): Loss | undefined {
+  // Every copy and version of the package `long` has this mark.
+  if ('__isLong__' in value)
+    return { what: 'is a Long, which would not compare as a number once it is stored: use its toString()', keys: [] };
+  return hidesContent(value) ? lost(`an instance of ${classOf(value)}`, adviceFor(value)) : undefined;
+}
+
 /** Every built-in class has a tag of its own. A database row has none, nor has a class with only private fields. */
 function hidesContent(value: object): boolean {
   const prototype: object | null = Object.getPrototypeOf(value);
   // This also accepts the plain objects of another realm.
   if (prototype === null || Object.getPrototypeOf(prototype) === null) return false;
-  return Object.prototype.toString.call(value) !== '[object Object]' || Object.keys(value).length === 0;
+  if (Object.prototype.toString.call(value) !== '[object Object]') return true;
+  if (Object.keys(value).length > 0) return false;
+  if (Reflect.ownKeys(value).length > 0 || hasPrivateFields(value)) return true;
+  // A getter that only derives something from the absent fields returns the same for a blank instance.
+  const [own, blank] = [value, Object.create(prototype)].map((one) =>
+    orUndefined(() => JSON.stringify(gottenFrom(one))),
+  );
+  return own === undefined || own !== blank;
 }
 
 function adviceFor(value: object): string {

@@ -3,6 +3,7 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { isCheckedJson, isPlainJson } from '../values/codecs.ts';
 import { isSameValue } from '../values/fingerprint.ts';
+import { isAlike } from '../values/likeness.ts';
 import { updated } from '../values/revisions.ts';
 import { hasTrace, traceOf } from '../values/trace.ts';
 import type { Draft } from './draft.ts';
@@ -101,5 +102,5 @@ export class Copies {
 function readsTheSame(draft: AnyDraft, key: string, value: unknown): boolean {
   const { codec, layout } = draft.parts;
   const after = updated(codec, () => draft.dataOf(key), value as never, layout.entryOf(key));
-  return isSameValue(after.value, draft.get(key));
+  return isAlike(after.value, draft.get(key));
 }

@@ -9,6 +9,9 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import { withDefaults } from './defaults.ts';
+import { isSameValue } from './fingerprint.ts';
+import { suspectsIn, withoutIgnored } from './ignored-fields.ts';
+import type { Check, StoredJson } from './json-fields.ts';
 import { isStandardSchema, type StandardSchema, validated } from './standard-schema.ts';
 
 /**
@@ -40,7 +43,7 @@ interface Traits {
   /** `decode` accepts whatever `encode` returns, and does not transform it. */
   readonly isPlain?: boolean;
   /** What `decode` applies to the parsed JSON. */
-  readonly check?: (value: unknown) => unknown;
+  readonly check?: Check;
   readonly format?: NumberFormat;
 }
 
@@ -73,15 +76,18 @@ export const text: Codec<string> = plain<string>({
 
 /**
  * JSON that is validated by a synchronous [Standard Schema](https://standardschema.dev), such as one of Zod, Valibot or
- * ArkType. The schema's input is written, and stored with the defaults that the schema adds. Its output is read. It runs
- * on the parsed JSON in both cases.
+ * ArkType. The schema's input is written, and stored with the defaults that the schema adds and without the fields that it
+ * ignores. Its output is read. It runs on the parsed JSON in both cases.
  */
 export function json<T, Input = T>(schema: StandardSchema<T, Input>): SchemaCodec<T, Input>;
-/** JSON that `check` validates after parsing, on writing and on reading: it returns the value as a `T` or throws. */
+/**
+ * JSON that `check` validates after parsing, on writing and on reading: it returns the value as a `T` or throws. The
+ * fields that it ignores are not stored.
+ */
 export function json<T>(check: (value: unknown) => T): Codec<T>;
 /**
  * JSON that is not validated. A `T` is written, and its {@link JsonOf} is read, in which a `Date` is a string. Every
- * form of `json` refuses a value that JSON would lose, such as `NaN`, an `Error`, a `Map` or bytes.
+ * form of `json` refuses a value that JSON would lose, such as `NaN`, an `Error`, a `Map`, a `Long` or bytes.
  */
 export function json<T>(): [JsonOf<T>] extends [T] ? Codec<T> : SchemaCodec<JsonOf<T>, T | JsonOf<T>>;
 export function json(validator?: StandardSchema<unknown> | ((value: unknown) => unknown)): Codec<unknown> {
@@ -93,14 +99,25 @@ export function json(validator?: StandardSchema<unknown> | ((value: unknown) => 
   const isSchema = isStandardSchema(validator);
   if (!isSchema && typeof validator !== 'function')
     throw badArgument(`json() takes a Standard Schema or a function, not ${show(validator)}`);
-  const check = (value: unknown): unknown =>
-    isSchema ? validated(validator, value) : definite(validator(value), value);
+  const check: Check = isSchema
+    ? Object.assign((value: unknown) => validated(validator, value), { isSchema })
+    : (value) => definite(validator(value), value);
   const encode = (value: unknown): string => {
     const written = losslessJson(value);
-    return withDefaults(check, written, check(JSON.parse(written))).data;
+    return storedJson(check, written, check(JSON.parse(written))).data;
   };
   const decode = (data: Uint8Array): unknown => check(parse(data));
   return withTraits({ check }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
+}
+
+/** What to store for the `input` that `check` has turned into `output`. Throws if each reader would get another value. */
+function storedJson(check: Check, input: string, output: unknown): StoredJson {
+  if (orElse(() => JSON.stringify(output) === input, false)) return { data: input, value: output };
+  const root: unknown = JSON.parse(input);
+  if (isSameValue(root, output)) return { data: input, value: output };
+  const suspects = suspectsIn(root, output, [], []);
+  const filled = withDefaults(check, input, output, root);
+  return { data: withoutIgnored(check, filled, suspects), value: filled.value };
 }
 
 const ANY_VALUE: StandardSchema<unknown> = { '~standard': { version: 1, validate: (value) => ({ value }) } };
@@ -165,6 +182,9 @@ function decodedBy<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array): T {
 
 export const isPlainJson = ({ decode }: Pick<Codec<unknown>, 'decode'>): boolean => decode === parse;
 
+/** What `json` with a schema or a check applies to the parsed JSON. */
+export const checkOf = (codec: object): Check | undefined => traitsOf(codec).check;
+
 /** Whether this is `json` with a schema or a check, which can omit fields of the data. */
 export const isCheckedJson = (codec: object): boolean => traitsOf(codec).check !== undefined;
 
@@ -204,7 +224,7 @@ function verified<T>(codec: Codec<T, never>, data: Uint8Array | string, path: st
   const { check } = traitsOf(codec);
   if (check === undefined || typeof data !== 'string') return { value, data };
   try {
-    return withDefaults(check, data, value) as Stored<T>;
+    return storedJson(check, data, value) as Stored<T>;
   } catch (cause) {
     throw unstorable(path, reasonOf(cause), cause);
   }
@@ -237,7 +257,7 @@ function unverified<Input>(codec: Codec<unknown, Input>, value: Input, path: str
   }
 }
 
-const unstorable = (path: string, reason: string, cause: unknown): ZabError =>
+export const unstorable = (path: string, reason: string, cause: unknown): ZabError =>
   new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS ${path}: the value cannot be stored: ${reason}`, 'not-done', path, {
     cause,
   });

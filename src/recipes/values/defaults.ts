@@ -1,14 +1,12 @@
 import { orElse } from '../../base/util/exceptions.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { fingerprint, isSameValue } from './fingerprint.ts';
+import { type Fields, fingerprint, isSameValue } from './fingerprint.ts';
+import { type Check, isObject, PROBE, REJECTED, type StoredJson, valueAt } from './json-fields.ts';
 
 /*
  * A schema can generate a default, such as an id or a time, each time it runs. So the writer stores the defaults with
  * the input. It cannot store the output instead, which need not be a valid input.
  */
-
-type Check = (value: unknown) => unknown;
-type Fields = Record<string, unknown>;
 
 /** A field that the output has and the input lacks. */
 interface Added {
@@ -22,25 +20,17 @@ type Read = (fields: readonly Added[]) => unknown;
 /** Limits how often the schema runs for one write. */
 const MAX_GROUPS = 100;
 
-/** A value that no default has. */
-const PROBE = { '': [''] };
-
-const REJECTED = Symbol('rejected');
-
-const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
-
-const valueAt = (root: unknown, path: readonly string[]): unknown =>
-  path.reduce((part, name) => (isObject(part) ? part[name] : undefined), root);
-
 /**
  * The JSON to store for the `input` that `check` has turned into `output`, and what readers make of it. Throws if each
- * reader would get another value.
+ * reader would get another value. `root` is the parsed input, which it can modify.
  */
-export function withDefaults(check: Check, input: string, output: unknown): { data: string; value: unknown } {
+export function withDefaults(
+  check: Check,
+  input: string,
+  output: unknown,
+  root: unknown = JSON.parse(input),
+): StoredJson {
   const unchanged = { data: input, value: output };
-  if (orElse(() => JSON.stringify(output) === input, false)) return unchanged;
-  const root: unknown = JSON.parse(input);
-  if (isSameValue(root, output)) return unchanged;
   const read: Read = (fields) => orElse(() => check(withFields(JSON.parse(input), fields)), REJECTED);
   const added = orElse(() => addedTo(root, output, [], []), []);
   const withAll = read(added);

@@ -21,7 +21,7 @@ function tagged(this: Record<string, unknown>, key: string, part: unknown): unkn
 /** Compares decoded values as their fingerprints would, but builds those only for objects of a class. */
 export const isSameValue = (a: unknown, b: unknown): boolean => orElse(() => isSame(a, b), false);
 
-type Fields = Record<string, unknown>;
+export type Fields = Record<string, unknown>;
 
 export const isRecord = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;

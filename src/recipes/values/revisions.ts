@@ -1,25 +1,49 @@
-import { type Codec, encoded, roundTrip, type Stored } from './codecs.ts';
-import { withUnknownFields } from './unknown-fields.ts';
+import { messageOf, orElse, orUndefined } from '../../base/util/exceptions.ts';
+import { type Codec, checkOf, encoded, roundTrip, type Stored, text, unstorable } from './codecs.ts';
+import type { StoredJson } from './json-fields.ts';
+import { OldValue } from './old-value.ts';
+
+/* Encodes a value that a function has derived from the stored one. Each function throws BAD_ARGUMENTS. */
 
 type Data = Uint8Array | string;
 
-/** Encodes the result of an update of the `old` data, which is null for a missing value. Throws BAD_ARGUMENTS. */
+/** For an update. The `old` data is null for a missing value. */
 export function updated<T, Input>(
   codec: Codec<T, Input>,
   old: () => Data | null,
   value: Input,
   path: string,
 ): Stored<T> {
-  const stored = roundTrip(codec, value, path);
-  return { value: stored.value, data: withUnknownFields(codec, old, stored) };
+  return revised(codec, old, value, path, true);
 }
 
-/** Encodes a value that replaces the `old` data, from which it can have been derived. Throws BAD_ARGUMENTS. */
-export function replaced<Input>(
-  codec: Codec<unknown, Input>,
-  _old: Data | undefined,
+/** For a write that replaces the whole value, and so the fields of the `old` data that the schema ignores. */
+export function replaced<Input>(codec: Codec<unknown, Input>, old: Data | undefined, value: Input, path: string): Data {
+  return old === undefined ? encoded(codec, value, path) : revised(codec, () => old, value, path, false).data;
+}
+
+function revised<T, Input>(
+  codec: Codec<T, Input>,
+  oldData: () => Data | null,
   value: Input,
   path: string,
-): Data {
-  return encoded(codec, value, path);
+  keepsUnseen: boolean,
+): Stored<T> {
+  const check = checkOf(codec);
+  const data = check === undefined ? null : oldData();
+  if (check === undefined || data === null) return roundTrip(codec, value, path);
+  const old = orUndefined(() => OldValue.of(check, typeof data === 'string' ? data : text.decode(data)));
+  if (old === undefined) return roundTrip(codec, value, path);
+  const written = roundTrip(codec, inputFor(old, value, path), path);
+  return { ...written, data: orElse(() => old.restore(value, written as StoredJson, keepsUnseen), written.data) };
+}
+
+function inputFor<Input>(old: OldValue, value: Input, path: string): Input {
+  try {
+    return old.inputFor(value) as Input;
+  } catch (cause) {
+    // A cycle overflows the stack. The codec has the better message for it.
+    if (cause instanceof RangeError) return value;
+    throw unstorable(path, messageOf(cause), cause);
+  }
 }

@@ -1,43 +1,69 @@
 import { orUndefined } from '../../base/util/exceptions.ts';
+import type { Fields } from './fingerprint.ts';
 
 /** The contents of a decoded value at one time, as a flat list, which reveals a later change. */
 export type Trace = readonly unknown[];
 
-/** Undefined if a getter throws, or the value is nested too deeply. */
-export const traceOf = (value: unknown): Trace | undefined => orUndefined(() => append(value, [], new Set()));
+/** A plain object at this depth suggests a cycle. */
+const TREE_DEPTH = 64;
+
+/** Marks the end of an object. */
+const END = Symbol('end');
+
+/** Undefined if a getter throws, or the value is nested too deeply. Remembering each object would be slow. */
+export const traceOf = (value: unknown): Trace | undefined =>
+  orUndefined(() => new Tracer(true).add(value, 0)) ?? orUndefined(() => new Tracer(false).add(value, 0));
 
 export function hasTrace(value: unknown, trace: Trace): boolean {
   const now = traceOf(value);
   return now?.length === trace.length && now.every((part, i) => Object.is(part, trace[i]));
 }
 
-/** Marks the end of an object. */
-const END = Symbol('end');
+class Tracer {
+  readonly #trace: unknown[] = [];
+  #visited: Set<object> | undefined;
 
-function append(value: unknown, trace: unknown[], visited: Set<object>): unknown[] {
-  if (typeof value !== 'object' || value === null || visited.has(value)) {
-    trace.push(value);
+  /** In a tree, only instances can recur. */
+  constructor(readonly isTree: boolean) {}
+
+  add(value: unknown, depth: number): Trace {
+    const trace = this.#trace;
+    if (typeof value !== 'object' || value === null) {
+      trace.push(value);
+      return trace;
+    }
+    if (this.isTree && depth > TREE_DEPTH) throw new RangeError('the value is no tree');
+    const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+    if ((!isPlain || !this.isTree) && this.#recurs(value)) trace.push(value);
+    else if (Array.isArray(value)) for (let i = 0; i < value.length; i++) this.add(value[i], depth + 1);
+    else if (isPlain) this.#addFields(value as Fields, depth);
+    else this.#addInstance(value, depth);
+    trace.push(END);
     return trace;
   }
-  visited.add(value);
-  if (Array.isArray(value)) for (let i = 0; i < value.length; i++) append(value[i], trace, visited);
-  else if (Object.getPrototypeOf(value) === Object.prototype) appendFields(value, trace, visited);
-  else if (ArrayBuffer.isView(value)) trace.push(textOf(value.buffer, value.byteOffset, value.byteLength));
-  else if (value instanceof ArrayBuffer) trace.push(textOf(value, 0, value.byteLength));
-  else if (value instanceof Map || value instanceof Set) append([...value], trace, visited);
-  else {
-    appendFields(value, trace, visited);
-    // Only this shows the private state of an instance, such as a `Date`.
-    if ('toJSON' in value && typeof value.toJSON === 'function') trace.push(orUndefined(() => JSON.stringify(value)));
-  }
-  trace.push(END);
-  return trace;
-}
 
-function appendFields(value: object, trace: unknown[], visited: Set<object>): void {
-  for (const name of Object.keys(value)) {
-    trace.push(name);
-    append((value as Record<string, unknown>)[name], trace, visited);
+  #recurs(value: object): boolean {
+    const visited = (this.#visited ??= new Set());
+    return visited.size === visited.add(value).size;
+  }
+
+  #addFields(value: Fields, depth: number): void {
+    for (const name of Object.keys(value)) {
+      this.#trace.push(name);
+      this.add(value[name], depth + 1);
+    }
+  }
+
+  #addInstance(value: object, depth: number): void {
+    if (ArrayBuffer.isView(value)) this.#trace.push(textOf(value.buffer, value.byteOffset, value.byteLength));
+    else if (value instanceof ArrayBuffer) this.#trace.push(textOf(value, 0, value.byteLength));
+    else if (value instanceof Date) this.#trace.push(value.getTime());
+    else if (value instanceof Map || value instanceof Set) this.add([...value], depth + 1);
+    else {
+      this.#addFields(value as Fields, depth);
+      // Only this shows the private fields of an instance.
+      if ('toJSON' in value) this.#trace.push(orUndefined(() => JSON.stringify(value)));
+    }
   }
 }
 

@@ -1,7 +1,8 @@
 import { runInNewContext } from 'node:vm';
+import Long from 'long';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { createEnsembleNode, type EnsembleNode, memoryStorage } from 'zab-ensemble';
-import { json, Queue, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
+import { json, Lock, Queue, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
 
 let node: EnsembleNode;
 let map: SharedMap<unknown>;
@@ -16,6 +17,34 @@ class Secret {
   readonly #pin = 1234;
   get pin() {
     return this.#pin;
+  }
+}
+
+class Sealed {
+  readonly #pin = 1234;
+  matches(pin: number) {
+    return pin === this.#pin;
+  }
+}
+
+const pins = new WeakMap<object, number>();
+
+class Compiled {
+  constructor() {
+    pins.set(this, 1234);
+  }
+  get pin() {
+    return pins.get(this);
+  }
+}
+
+class Filter {
+  declare status?: string;
+}
+
+class Search extends Filter {
+  get statuses() {
+    return this.status?.split(',') ?? [];
   }
 }
 
@@ -48,6 +77,12 @@ test.each<[string, unknown]>([
   ['RegExp', /a/],
   ['Promise, which JSON would lose: await it first', Promise.resolve()],
   ['Secret', new Secret()],
+  ['Sealed', new Sealed()],
+  ['Heir', new (class Heir extends Sealed {})()],
+  ['Compiled', new Compiled()],
+  ['Filter', Object.defineProperty(new Filter(), 'status', { value: 'open' })],
+  ['is a Long, which would not compare as a number once it is stored: use its toString()', Long.fromInt(7)],
+  ['is a Long', Object.assign(Object.create({ __isLong__: true }), { low: 7, high: 0 })],
   ['is NaN', { toJSON: () => ({ total: Number.NaN }) }],
   ['refers to itself', circular],
   ['exceeds the limit of 1000 levels', nested(100_000)],
@@ -66,6 +101,9 @@ test.each<[string, unknown, unknown]>([
   ['a Date', new Date(0), '1970-01-01T00:00:00.000Z'],
   ['a URL', new URL('https://example.com/'), 'https://example.com/'],
   ['a row of a database', new Row(), { id: 7 }],
+  ['an instance whose fields are all absent', new Filter(), {}],
+  ['such an instance with a getter', new Search(), {}],
+  ['what an earlier release has stored for a Long', { ...Long.UONE }, { low: 1, high: 0, unsigned: true }],
   ['an error with toJSON', Object.assign(new Error(), { toJSON: () => ({ code: 1 }) }), { code: 1 }],
   ['an object without a prototype', Object.create(null), {}],
   ['an object of another realm', runInNewContext('({ a: [{}] })'), { a: [{}] }],
@@ -74,6 +112,13 @@ test.each<[string, unknown, unknown]>([
   await map.set('kept', value);
   expect(JSON.stringify(map.get('kept'))).toBe(JSON.stringify(read));
   expect(JSON.stringify((await node.session.call('echo', value)).result)).toBe(JSON.stringify(read));
+});
+
+test('a fencing token is refused, and its text is stored', async () => {
+  const token = await new Lock(node.session, '/lock').run((hold) => hold.token);
+  await expect(map.update('token', () => ({ token }))).rejects.toThrow('toString()');
+  await map.set('token', token.toString());
+  expect(BigInt(map.get('token'))).toBe(token.toBigInt());
 });
 
 test('the enumerable properties of a prototype are not visited', async () => {

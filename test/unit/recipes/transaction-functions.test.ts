@@ -64,6 +64,7 @@ describe('a change to the result of tx.get', () => {
     ['bytes', Uint8Array.of(1), bytes, (data) => data[0]--],
     ['a Date', { at: 0 }, json(({ at }) => ({ at: new Date(at) })), ({ at }) => at.setTime(1)],
     ['a Set', [1], json((list) => new Set(list)), (set) => set.add(2)],
+    ['a cycle', {}, json((one) => Object.assign(one, { self: one, left: 1 })), ({ self }) => (self.left = 1n)],
     ['an instance', { left: 1 }, ofStock, (stock) => stock.left--],
     ['a private field', 1, json((left) => new Sealed(left)), (stock) => stock.sell()],
   ])('fails the transaction for %s', async (_, value, codec, change) => {
