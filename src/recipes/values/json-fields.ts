@@ -1,5 +1,5 @@
 import { orElse } from '../../base/util/exceptions.ts';
-import { isSameValue } from './fingerprint.ts';
+import { type Fields, isSameValue } from './fingerprint.ts';
 
 /* A schema or a check is a black box. What it makes of a field shows only if it runs with and without that field. */
 

@@ -61,6 +61,7 @@ export function jsonTypes(): void {
   expectTypeOf<JsonOf<Set<number>>>().toBeNever();
   expectTypeOf<JsonOf<Buffer>>().toBeNever();
   expectTypeOf<JsonOf<bigint>>().toBeNever();
+  expectTypeOf<JsonOf<typeof ZXID_NONE>>().toBeNever();
   expectTypeOf<JsonOf<unknown>>().toBeUnknown();
 }
 

@@ -22,7 +22,10 @@ type Read = (typeof READS)[number];
 
 let runs = 0;
 const procedures: Record<string, Procedure> = {
-  read: (tree, { read, path }: { read: Read; path: string }) => ({ result: tree[read](path) }),
+  // A result cannot have the `Long`s of a Stat.
+  read: (tree, { read, path }: { read: Read; path: string }) => ({
+    result: JSON.parse(JSON.stringify(tree[read](path))),
+  }),
   walk: (tree, path: string) => ({ result: [...tree.walk(path)].map(([at]) => at) }),
   attempt: (tree, path: string) => {
     try {
