@@ -2,12 +2,12 @@ import { orElse } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { isCheckedJson, isPlainJson } from '../values/codecs.ts';
-import { isSameValue } from '../values/fingerprint.ts';
 import { isAlike } from '../values/likeness.ts';
 import { updated } from '../values/revisions.ts';
 import { hasTrace, traceOf } from '../values/trace.ts';
 import type { Draft } from './draft.ts';
 import type { Put } from './entry-writes.ts';
+import { isUnchanged } from './immutable.ts';
 
 type AnyDraft = Draft<unknown, never>;
 
@@ -49,7 +49,7 @@ export class Copies {
     if (!isObject(value)) return value;
     // The map's frozen value spares a trace.
     const original = isPlainJson(codec) && !draft.isWritten(key) ? contents.get(key) : undefined;
-    const isChanged = original === undefined ? watch(value) : () => !isSameValue(value, original);
+    const isChanged = original === undefined ? watch(value) : () => !isUnchanged(value, original);
     this.#copies.set(value, { draft, key, path, data, isChanged });
     return value;
   }

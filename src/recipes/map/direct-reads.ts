@@ -9,6 +9,7 @@ import { bytesOf, decoded } from '../values/codecs.ts';
 import type { Attempt } from './attempt.ts';
 import type { Copies } from './copies.ts';
 import type { Draft, MapParts } from './draft.ts';
+import { Footprint } from './footprint.ts';
 import { immutable, readable } from './immutable.ts';
 
 /*
@@ -32,6 +33,8 @@ export class DirectReads {
   readonly #joined: AnyMap[];
   /** The other maps that were read. */
   #others: Set<AnyMap> | undefined;
+  /** The keys that were read through a draft. */
+  #keys: string[] | undefined;
   readonly #copies: Copies | undefined;
 
   constructor(attempt: Attempt, own: AnyMap, copies?: Copies) {
@@ -71,9 +74,18 @@ export class DirectReads {
   /** The draft that must answer a read of this key, if any. A key that cannot be stored is always missing. */
   draftFor(map: AnyMap, key: string): Draft<unknown, never> | undefined {
     const joined = this.#joinedAs(map);
-    return joined && typeof key === 'string' && key.length <= MAX_KEY_LENGTH
-      ? this.#attempt.draftOf(joined)
-      : undefined;
+    if (joined === undefined || typeof key !== 'string' || key.length > MAX_KEY_LENGTH) return undefined;
+    (this.#keys ??= []).push(key);
+    return this.#attempt.draftOf(joined);
+  }
+
+  /** For an update of `key` that has read further keys. After a conflict, it must take its turn at the one at fault. */
+  footprintWith(key: string): Footprint | undefined {
+    if (this.#keys === undefined) return undefined;
+    const [{ layout }, footprint] = [this.#joined[0], new Footprint()];
+    for (const read of [key, ...this.#keys]) footprint.read(layout.entryOf(read), layout.queueOf(read));
+    footprint.write(layout.entryOf(key));
+    return footprint;
   }
 
   /** The value is frozen, as it is outside the function. */

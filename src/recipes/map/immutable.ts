@@ -100,6 +100,23 @@ export function thawed<T>(value: T, depth = 0): T {
   return copy;
 }
 
+/** Whether a {@link thawed} copy still has the content of its original. */
+export function isUnchanged(copy: unknown, original: unknown): boolean {
+  if (copy === original) return true;
+  if (typeof copy !== 'object' || typeof original !== 'object' || copy === null || original === null) return false;
+  if (Array.isArray(original)) {
+    if (!Array.isArray(copy) || copy.length !== original.length) return false;
+    for (let i = 0; i < original.length; i++) if (!isUnchanged(copy[i], original[i])) return false;
+    return true;
+  }
+  let fields = 0;
+  for (const name in original) {
+    if (!isUnchanged(copy[name as never], original[name as never])) return false;
+    fields++;
+  }
+  return fields === Object.keys(copy).length && (fields > 0 || Object.getPrototypeOf(copy) === Object.prototype);
+}
+
 /** Returns a function that copies `value` if it contains binary data. The copy shares all other parts. */
 function freeze(value: unknown, walk: Walk): Copier | undefined {
   const { visited, size } = walk;

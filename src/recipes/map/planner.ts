@@ -57,7 +57,7 @@ export interface MapWrite<Result = unknown> extends CallTerms {
   readonly body: (attempt: Attempt) => Result;
   /** What a `set` stores. Its `body` runs only behind a call that reads the key. */
   readonly put?: Put;
-  /** What the first run of a transaction has used. */
+  /** What the first run of a transaction has used, or an update that reads further keys. */
   footprint?: Footprint;
   /** The znodes that the last run of a late call has written for its work. */
   written?: readonly string[];

@@ -394,7 +394,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const body = (attempt: Attempt): T | undefined => {
       const draft = attempt.draftOf(parts);
       const seen = draft.get(key);
-      const value = this.#synchronous(new DirectReads(attempt, parts).during(changed, seen));
+      const reads = new DirectReads(attempt, parts);
+      const value = this.#synchronous(reads.during(changed, seen));
+      write.footprint = reads.footprintWith(key);
       if (value === undefined && seen === undefined) return undefined;
       if (value === undefined) throw badArgument(NO_RETURN, parts.layout.entryOf(key));
       const old = (): Put['data'] | null => (seen === undefined ? null : draft.dataOf(key));
@@ -402,7 +404,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       draft.set(key, { data: stored.data, expiry }, keeps);
       return stored.value;
     };
-    return this.#submit({ key, body }, options, key);
+    const write: MapWrite<T | undefined> = { key, body, footprint: undefined };
+    return this.#submit(write, options, key);
   }
 
   /**

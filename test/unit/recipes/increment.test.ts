@@ -269,6 +269,7 @@ describe('beside instances that increment without a pause', () => {
 
   it.each([
     ['an update', (map) => map.update('0', (n = 0) => -n)],
+    ['an update that reads another key', (map) => map.update('copy', () => map.get('0') ?? 0)],
     ['expire', (map) => map.expire('0', 60_000)],
     ['a transaction on many keys', (map) => map.transaction((tx) => KEYS.map((key) => tx.get(key) && tx.set(key, 0)))],
     [

@@ -60,6 +60,7 @@ describe('a change to the result of tx.get', () => {
     ['a nested field', { a: [{ left: 1 }] }, json(), (stock) => stock.a[0].left--],
     ['a new field', {}, json(), (stock) => (stock.left = 1)],
     ['a deleted field', { left: 1 }, json(), (stock) => delete stock.left],
+    ['an empty object', { a: {} }, json(), (stock) => (stock.a = [])],
     ['an array', [2, 1], json(), (list) => list.sort()],
     ['bytes', Uint8Array.of(1), bytes, (data) => data[0]--],
     ['a Date', { at: 0 }, json(({ at }) => ({ at: new Date(at) })), ({ at }) => at.setTime(1)],
