@@ -7,9 +7,6 @@ export type Trace = readonly unknown[];
 /** A plain object at this depth suggests a cycle. */
 const TREE_DEPTH = 64;
 
-/** Marks the end of an object. */
-const END = Symbol('end');
-
 /** Undefined if a getter throws, or the value is nested too deeply. Remembering each object would be slow. */
 export const traceOf = (value: unknown): Trace | undefined =>
   orUndefined(() => new Tracer(true).add(value, 0)) ?? orUndefined(() => new Tracer(false).add(value, 0));
@@ -33,12 +30,14 @@ class Tracer {
       return trace;
     }
     if (this.isTree && depth > TREE_DEPTH) throw new RangeError('the value is no tree');
-    const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+    const prototype: unknown = Object.getPrototypeOf(value);
+    const isPlain = prototype === Object.prototype || Array.isArray(value);
     if ((!isPlain || !this.isTree) && this.#recurs(value)) trace.push(value);
     else if (Array.isArray(value)) for (let i = 0; i < value.length; i++) this.add(value[i], depth + 1);
     else if (isPlain) this.#addFields(value as Fields, depth);
     else this.#addInstance(value, depth);
-    trace.push(END);
+    // The prototype also marks the end of the object.
+    trace.push(prototype);
     return trace;
   }
 

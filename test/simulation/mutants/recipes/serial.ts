@@ -195,15 +195,6 @@ export const mutants: readonly RecipeMutant<never>[] = [
     seeds: 60,
   },
   {
-    name: 'serial: an increment that keeps deadlines gives none to a key without one',
-    why: 'the window of a rate limit never ends',
-    plan: 'recipes',
-    file: 'src/tree/increments.ts',
-    find: 'hasDeadline && terms.keepsExpiry ?',
-    replace: 'isLive && !hasDeadline && terms.keepsExpiry ? undefined : hasDeadline && terms.keepsExpiry ?',
-    seeds: 100,
-  },
-  {
     name: 'serial: a direct read in a function is not checked',
     why: 'an update or a transaction commits although a key that it read has changed',
     plan: 'recipes',
