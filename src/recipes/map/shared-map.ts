@@ -159,7 +159,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /**
    * Opens the map at `path`, and resolves when it has every entry that was committed before the call. Given a node or
    * `node.session`, it reads that node's tree and writes through `node.session`. With a `KeptSession` it survives
-   * session expiry; with a plain session it stops when the session ends. Rejects with QUOTA_EXCEEDED if the values do
+   * session expiry; with a plain session its reads throw after an expiry. Rejects with QUOTA_EXCEEDED if the values do
    * not fit into the memory. Each open map has its own copy of the entries, so a node or a session can have one path open
    * only 100 times, and then gets OVERLOADED.
    */
@@ -275,6 +275,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   versionOf(key: string): string | undefined {
     const draft = running.reads?.draftFor(this.#parts, key);
     if (draft !== undefined) return draft.versionOf(key);
+    this.#contents.checkReadable();
     return this.#contents.hasExpired(key) ? undefined : versionOf(this.#contents.revisions.get(key));
   }
 
@@ -283,6 +284,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const draft = running.reads?.draftFor(this.#parts, key);
     if (draft !== undefined) return draft.ttlOf(key);
     const contents = this.#contents;
+    contents.checkReadable();
     const left = Math.ceil((contents.deadlineOf(key) ?? Number.POSITIVE_INFINITY) - Math.max(0, contents.time.now));
     return left > 0 && contents.has(key) ? left : undefined;
   }
@@ -292,7 +294,10 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return this.#contents.unreadable.snapshot;
   }
 
-  /** Whether the map is receiving changes. While this is false, it serves its last state. */
+  /**
+   * Whether the map is receiving changes. While this is false, it serves its last state. If it can never be current
+   * again, as after the failure of the replica, its reads throw with the code of that cause.
+   */
   get isCurrent(): boolean {
     return this.#mirror.isCurrent;
   }

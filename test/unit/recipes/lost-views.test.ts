@@ -43,6 +43,7 @@ async function viewsOf(sim: Simulation, source: Source) {
     () => [...map],
     () => map.list(),
     () => map.ttlOf('ada'),
+    () => map.versionOf('ada'),
     () => mirror.getData('/access/ada'),
     () => mirror.exists('/access/nobody'),
     () => mirror.getChildren('/access'),
