@@ -76,7 +76,7 @@ export const isInRepeatable = (): boolean => runs.current !== undefined;
  * Runs what belongs neither to such a function nor to the caller's work (late-work.ts) although they have caused it,
  * such as a listener or a request of a recipe.
  */
-export const unrepeated = <T>(call: () => T): T =>
+export const asLibrary = <T>(call: () => T): T =>
   inWorks(undefined, runs.current === undefined && runs.pending === 0 ? call : () => within(undefined, call));
 
 /**

@@ -6,7 +6,7 @@ import type { Stat } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { clockOf, pause, randomOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { unrepeated } from '../../client/session/repeatable.ts';
+import { asLibrary } from '../../client/session/repeatable.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { Listing } from '../locks/listing.ts';
@@ -227,7 +227,7 @@ export class BarrierRound {
         { type: 'check', path: this.#parent, version: stat.version },
         { type: 'delete', path: this.#ready },
       ];
-      await unrepeated(() => this.#session.multi(operations));
+      await asLibrary(() => this.#session.multi(operations));
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
     }

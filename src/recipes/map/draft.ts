@@ -5,7 +5,7 @@ import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { LastWrite } from '../../client/session/late-work.ts';
-import { unrepeated } from '../../client/session/repeatable.ts';
+import { asLibrary } from '../../client/session/repeatable.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { bytesOf, type Codec, decoded } from '../values/codecs.ts';
@@ -122,7 +122,7 @@ export class Draft<T, Input> {
   readonly #now: number;
 
   constructor(parts: MapParts<T, Input>, journal: Journal) {
-    unrepeated(parts.contents.apply);
+    asLibrary(parts.contents.apply);
     this.parts = parts;
     this.#journal = journal;
     this.#now = parts.contents.time.now;

@@ -11,7 +11,7 @@ import { checkOptions } from '../../client/session/call-options.ts';
 import { stoppedError } from '../../client/session/calls.ts';
 import { internalsOf, nodeOf } from '../../client/session/internals.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
-import { markWrites, repeatable, unrepeated } from '../../client/session/repeatable.ts';
+import { asLibrary, markWrites, repeatable } from '../../client/session/repeatable.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { CopiedMirror } from '../mirror/copied-mirror.ts';
@@ -305,7 +305,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** The map has every change that was committed more than this many ms ago. See {@link TreeMirror.staleness}. */
   get staleness(): number {
     // The mirror can be a microtask ahead of the contents.
-    unrepeated(this.#contents.apply);
+    asLibrary(this.#contents.apply);
     return this.#mirror.staleness;
   }
 

@@ -1,5 +1,5 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { unrepeated } from '../../client/session/repeatable.ts';
+import { asLibrary } from '../../client/session/repeatable.ts';
 import { until } from '../../io/async/waits.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import { ignoring, retried } from '../runtime/retry.ts';
@@ -46,7 +46,7 @@ export async function sweepIdsIfDue(context: QueueContext, signal: AbortSignal):
     await session.setData(directory, String(2 * left + SLACK));
   };
   running.add(directory);
-  const done = unrepeated(sweep).finally(() => running.delete(directory));
+  const done = asLibrary(sweep).finally(() => running.delete(directory));
   await withWaitOptions({ clock }, { signal, timeout: PATIENCE }, (wait) => until(wait.signal, done)).catch(() => {});
 }
 

@@ -12,7 +12,7 @@ import {
   whenOver,
 } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { unrepeated } from '../../client/session/repeatable.ts';
+import { asLibrary } from '../../client/session/repeatable.ts';
 import { onAbort } from '../../io/async/abort.ts';
 
 /* The one rule for the requests of all recipes: a transient error never ends a call, a watch or a cleanup. */
@@ -77,7 +77,7 @@ async function repeat<T>(
     await connected(session, signal);
     try {
       // An application that keeps its session at the limit would otherwise starve every release and renewal.
-      const request = unrepeated(() => (refusals > 0 && internalsOf(session).withReserve?.(call)) || call());
+      const request = asLibrary(() => (refusals > 0 && internalsOf(session).withReserve?.(call)) || call());
       return await unlessAbandoned(session, isIdempotent ? signal : undefined, request);
     } catch (error) {
       if (!isTransient(error) || (!isIdempotent && isUnknown(error))) throw error;

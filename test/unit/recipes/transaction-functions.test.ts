@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createEnsembleNode, type EnsembleNode, memoryStorage } from 'zab-ensemble';
 import { bytes, type Codec, int, json, Queue, SharedMap, text } from 'zab-ensemble/recipes';
-import { unrepeated } from '../../../src/client/session/repeatable.ts';
+import { asLibrary } from '../../../src/client/session/repeatable.ts';
 
 /* A transaction commits what its author wrote, or fails. */
 
@@ -228,7 +228,7 @@ describe('a direct read that cannot be checked', () => {
     await map.transaction((tx) => {
       tx.set('a', 1);
       // A draft applies the pending changes of its map in this way.
-      unrepeated(() => other.emit('change', { key: 'k' }));
+      asLibrary(() => other.emit('change', { key: 'k' }));
       tx.in(other);
     });
     expect(seen).toEqual([0, false, 0]);

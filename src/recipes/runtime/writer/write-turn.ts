@@ -3,7 +3,7 @@ import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { clockOf } from '../../../client/kept/session-state.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
-import { unrepeated } from '../../../client/session/repeatable.ts';
+import { asLibrary } from '../../../client/session/repeatable.ts';
 import { withWaitOptions } from '../call.ts';
 import { hasCode, readNow, retried } from '../retry.ts';
 import { whenDeleted } from '../watches/watched-state.ts';
@@ -222,6 +222,6 @@ export class WriteTurn {
   /** The leader would remove an empty container only later, and until then its parent could not be deleted. */
   async #removeContainer(): Promise<void> {
     if ((await this.#session.exists(this.#queue))?.numChildren === 0)
-      await unrepeated(() => this.#session.delete(this.#queue));
+      await asLibrary(() => this.#session.delete(this.#queue));
   }
 }
