@@ -48,14 +48,14 @@ const OVERWRITTEN: OwnWrite = Object.freeze({ mzxid: ZXID_NONE });
 const MAX_OWN_WRITES = 100_000;
 
 /** The work that a call belongs to, from the outermost to the innermost. */
-export type Works = readonly Work[];
+export type Works = readonly HeldWork[];
 
 const storage = acrossCopies('works', () => new AsyncLocalStorage<Works | undefined>());
 
 /** The zxid up to which the session is known to have lived. */
 const liveZxidOf = (session: Session): Long => internalsOf(session).liveZxid?.() ?? session.lastZxid;
 
-export class Work {
+export class HeldWork {
   readonly kind: WorkKind;
   isRunning = true;
   readonly #session: Session;

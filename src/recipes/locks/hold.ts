@@ -6,7 +6,7 @@ import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { clockOf, onEnd, sessionEndedError } from '../../client/kept/session-state.ts';
 import { observerOf } from '../../client/session/activity.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import type { Work, WorkKind } from '../../client/session/late-work.ts';
+import type { HeldWork, WorkKind } from '../../client/session/late-work.ts';
 import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { refusal } from '../runtime/errors.ts';
 import { type Fence, fenceOf, registerFence, type UnseenWrites, workUnder } from '../runtime/fence.ts';
@@ -162,7 +162,7 @@ export class ZnodeHold implements Hold {
   }
 
   /** Starts the work under a hold. One from the application's own `Acquirable` has none, because it is no fence. */
-  static workUnder(kind: WorkKind, hold: Held): Work | undefined {
+  static workUnder(kind: WorkKind, hold: Held): HeldWork | undefined {
     return #doubt in hold || HOLD_PARTS.has(hold) ? workUnder(kind, fenceOf(hold as Hold)!) : undefined;
   }
 

@@ -1,12 +1,19 @@
 import { checkLate, isOwnIncrement, type Works } from '../../client/session/late-work.ts';
+import type { CallTerms } from '../runtime/writer/write-call.ts';
 import type { Attempt } from './attempt.ts';
-import type { MapWrite } from './planner.ts';
+
+/** What the rule needs of a call that changes a map. */
+export interface JudgedWrite<Result = unknown> extends CallTerms {
+  readonly body: (attempt: Attempt) => Result;
+  /** The znodes that the last run of a late call has written for its work. */
+  written?: readonly string[];
+}
 
 /**
  * Runs the function of a late call, and applies the rule for late work to the keys that it has written. Those count as
  * read, so the transaction fails if one is written meanwhile. The attempt must record the call's footprint.
  */
-export function runLate(attempt: Attempt, write: MapWrite, works: Works): unknown {
+export function runLate(attempt: Attempt, write: JudgedWrite, works: Works): unknown {
   write.written = [];
   const result = write.body(attempt);
   // A completion is a fence: it shows that the call is a healthy job's, whatever its async context is.

@@ -21,7 +21,7 @@ import {
   SHARED_BYTES,
 } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
-import type { CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
+import type { WriteCall } from '../runtime/writer/write-call.ts';
 import { WriteTurn } from '../runtime/writer/write-turn.ts';
 import type { Writer } from '../runtime/writer/writer.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
@@ -33,7 +33,7 @@ import type { MapParts } from './draft.ts';
 import type { Put } from './entry-writes.ts';
 import { explained } from './errors.ts';
 import { Footprint } from './footprint.ts';
-import { runLate } from './late-writes.ts';
+import { type JudgedWrite, runLate } from './late-writes.ts';
 
 /*
  * Plans the writes of a map. Each call's function runs on the local copy of the map. A *draft* for each map involved
@@ -53,14 +53,11 @@ import { runLate } from './late-writes.ts';
 const MAX_CONFLICTS = 5;
 
 /** One call that changes a map. A transaction has no key. */
-export interface MapWrite<Result = unknown> extends CallTerms {
-  readonly body: (attempt: Attempt) => Result;
+export interface MapWrite<Result = unknown> extends JudgedWrite<Result> {
   /** What a `set` stores. Its `body` runs only behind a call that reads the key. */
   readonly put?: Put;
   /** What the first run of a transaction has used, or an update that reads further keys. */
   footprint?: Footprint;
-  /** The znodes that the last run of a late call has written for its work. */
-  written?: readonly string[];
   conflicts?: number;
   /** Whether the session has synced since the call was made. */
   hasSynced?: boolean;

@@ -1,8 +1,10 @@
 import type Long from 'long';
+import type { Stat } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import type { LastWrite } from '../../client/session/late-work.ts';
-import type { Stamp } from './contents.ts';
 import type { MapLayout } from './layout.ts';
+
+type Stamp = Pick<Stat, 'mzxid' | 'mtime'>;
 
 /** A map remembers this many deletions. Late work can create a key again whose deletion is older. */
 const CAPACITY = 1000;

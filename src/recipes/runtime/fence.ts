@@ -10,7 +10,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import type { Drain } from '../../client/session/drain.ts';
 import { isSameSession } from '../../client/session/internals.ts';
-import { currentWorks, Work, type WorkKind, type Works } from '../../client/session/late-work.ts';
+import { currentWorks, HeldWork, type WorkKind, type Works } from '../../client/session/late-work.ts';
 import { MultiError } from '../../client/session/results.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { anySignal } from '../../io/async/waits.ts';
@@ -118,7 +118,7 @@ export function fenceOfCall(term: { readonly token: Long }, limit?: AbortSignal)
 }
 
 /** Starts the work of a function under a hold. */
-export const workUnder = (kind: WorkKind, fence: Fence): Work => new Work(kind, fence.unseen[0].session, fence);
+export const workUnder = (kind: WorkKind, fence: Fence): HeldWork => new HeldWork(kind, fence.unseen[0].session, fence);
 
 /**
  * The work that a write belongs to if it starts now. A fence says whose write it is, and so overrides the async context,

@@ -3,7 +3,7 @@ import { orElse, withCauses } from '../../base/util/exceptions.ts';
 import { jobs, type Payer } from '../../client/session/announcements.ts';
 import { type Drain, ShutdownError } from '../../client/session/drain.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import type { Work } from '../../client/session/late-work.ts';
+import type { HeldWork } from '../../client/session/late-work.ts';
 import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { until } from '../../io/async/waits.ts';
 
@@ -27,7 +27,7 @@ export interface Owner {
 
 interface JobTerms extends Pick<Owner, 'gaveUp' | 'payer'> {
   readonly session: object;
-  readonly work: Work;
+  readonly work: HeldWork;
   readonly limit: AbortSignal | undefined;
 }
 

@@ -87,8 +87,8 @@ export class SharedValue<T, Input = T> {
   /**
    * Atomically replaces the value with `change(value)`, and resolves to the result. `change` gets a copy, and can be
    * async. It is called again after a conflict with another client, so it should have no side effects, and a write that
-   * it starts fails the call. A field that it only copies keeps its stored form, and stored fields that the schema
-   * ignores are retained.
+   * it starts before its first `await` fails the call. After a later write, a conflict does. A field that it only copies
+   * keeps its stored form, and stored fields that the schema ignores are retained.
    */
   async update(change: (value: T) => Input | PromiseLike<Input>, options?: WriteOptions): Promise<T> {
     if (typeof change !== 'function') throw badArgument(`the change must be a function, not ${show(change)}`);
