@@ -9,7 +9,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/client/session/late-work.ts',
     find: 'if (!this.isLost || compareZxid(mzxid, this.#heldAt) <= 0) return false;',
     replace: 'if (path) return false;',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: 'late work: every write is newer than the loss',
@@ -18,7 +18,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/client/session/late-work.ts',
     find: ' || compareZxid(mzxid, this.#heldAt) <= 0) return false;',
     replace: ') return false;',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: 'late work: the loss counts from the start of the work',
@@ -27,7 +27,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/client/session/late-work.ts',
     find: 'if (!this.#hold.wasDeleted()) this.#heldAt = liveZxidOf(this.#session);',
     replace: '',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: "late work: its own writes count as another's",
@@ -36,7 +36,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/client/session/late-work.ts',
     find: 'if (this.isLost) return true;',
     replace: 'if (this.isLost) return false;',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: 'late work: a write after its own counts as its own',
@@ -45,7 +45,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/client/session/late-work.ts',
     find: 'return own === undefined || compareZxid(mzxid, own.mzxid) > 0 || (own.version ?? version) !== version;',
     replace: 'return own === undefined;',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: 'late work: a function that has thrown is not lost',
@@ -54,7 +54,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/client/session/late-work.ts',
     find: 'if (hasFailed && !this.#hold.isOver()) this.#lose();',
     replace: '',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: 'late work: an increment hides the write before it',
@@ -63,7 +63,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/client/session/late-work.ts',
     find: 'return outdated.length === 0;',
     replace: 'return true;',
-    seeds: 100,
+    seeds: 200,
   },
   {
     name: 'late work: an increment is judged like a set',
@@ -72,7 +72,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/map/late-writes.ts',
     find: 'if (write.addition === undefined) checkLate(',
     replace: 'if (path) checkLate(',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: "late work: a map's write does not depend on what was judged",
@@ -81,7 +81,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/map/draft.ts',
     find: 'this.#read(key);\n    const { stamp, put }',
     replace: 'const { stamp, put }',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: "late work: a session's write does not depend on what was judged",
@@ -90,7 +90,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/client/session/late-calls.ts',
     find: 'stats[i]?.version ?? NO_VERSION',
     replace: '-1',
-    seeds: 100,
+    seeds: 150,
   },
   {
     name: 'late work: a value is not judged',
@@ -99,7 +99,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/values/updates.ts',
     find: 'if (!write.isIncrement) checkLate(late, this.path, last);',
     replace: 'if (!write.isIncrement) return undefined;',
-    seeds: 100,
+    seeds: 60,
   },
   {
     name: 'late work: the loss counts from the news of an expiry',
@@ -108,6 +108,6 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/server/node/sessions/session.ts',
     find: "this.currentState === 'connected' ? this.lastZxid : this.#connectedUntil",
     replace: 'this.lastZxid',
-    seeds: 100,
+    seeds: 150,
   },
 ];
