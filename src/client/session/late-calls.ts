@@ -45,15 +45,15 @@ export function lateSteps(steps: SetSteps, session: Session, works: Works): SetS
     ...steps,
     create: (...args) => steps.create(...args).then((result) => recorded(result, [[result.path, result.stat]])),
     delete: (path, { version, signal } = {}) =>
-      judged(steps, works, [{ type: 'delete', path, version }], signal, ([pinned]) =>
+      judged(steps, session, works, [{ type: 'delete', path, version }], signal, ([pinned]) =>
         steps.delete(path, { version: pinned.version, signal }),
       ),
     setData: (path, data, { version, signal } = {}) =>
-      judged(steps, works, [{ type: 'setData', path, data, version }], signal, ([pinned]) =>
+      judged(steps, session, works, [{ type: 'setData', path, data, version }], signal, ([pinned]) =>
         steps.setData(path, data, { version: pinned.version, signal }),
       ).then((stat) => recorded(stat, [[path, stat]])),
     multi: (operations, { signal } = {}) =>
-      judged(steps, works, operations, signal, (pinned) => steps.multi(pinned, { signal })).then((results) =>
+      judged(steps, session, works, operations, signal, (pinned) => steps.multi(pinned, { signal })).then((results) =>
         recorded(results, writtenBy(operations, results)),
       ),
   };
@@ -62,6 +62,7 @@ export function lateSteps(steps: SetSteps, session: Session, works: Works): SetS
 /** Reads the znodes that `operations` replace or delete, and sends those on the condition that they are unchanged. */
 async function judged<Operation extends MultiOperation, T>(
   steps: SetSteps,
+  session: Session,
   works: Works,
   operations: readonly Operation[],
   signal: AbortSignal | undefined,
@@ -78,7 +79,7 @@ async function judged<Operation extends MultiOperation, T>(
     const pinned = [...operations];
     for (const [i, at] of targets.entries()) {
       const operation: Operation & { readonly version?: number | undefined } = operations[at];
-      checkLate(works, operation.path, stats[i]);
+      checkLate(works, session, operation.path, stats[i]);
       if ((operation.version ?? -1) === -1) pinned[at] = { ...operation, version: stats[i]?.version ?? NO_VERSION };
     }
     try {

@@ -5,6 +5,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
 import { onAbort } from '../../io/async/abort.ts';
+import { parentOf } from '../../tree/paths.ts';
 import { internalsOf, isSameSession } from './internals.ts';
 
 /*
@@ -39,7 +40,9 @@ export interface LastWrite {
 }
 
 /** A write of the work itself. With a `version`, `mzxid` is only an upper bound. */
-type OwnWrite = LastWrite;
+interface OwnWrite extends LastWrite {
+  readonly instance?: object;
+}
 
 /** Stands for a znode that the work may not replace any more. */
 const OVERWRITTEN: OwnWrite = Object.freeze({ mzxid: ZXID_NONE });
@@ -55,9 +58,17 @@ const storage = acrossCopies('works', () => new AsyncLocalStorage<Works | undefi
 /** The zxid up to which the session is known to have lived. */
 const liveZxidOf = (session: Session): Long => internalsOf(session).liveZxid?.() ?? session.lastZxid;
 
+/** The node of a session, or else the session. A test can play another instance from inside the work's function. */
+function instanceOf(session: Session): object {
+  const { drain, closing } = internalsOf(session);
+  return drain?.root ?? closing ?? session;
+}
+
 export class HeldWork {
   readonly kind: WorkKind;
   isRunning = true;
+  /** The znodes of its hold. */
+  readonly paths: readonly string[];
   readonly #session: Session;
   readonly #hold: WorkHold;
   /** The last zxid at which the hold was known to exist. It stops at the loss. */
@@ -69,6 +80,7 @@ export class HeldWork {
   /** `session` is that of the hold. */
   constructor(kind: WorkKind, session: Session, hold: WorkHold) {
     this.kind = kind;
+    this.paths = hold.paths;
     this.#session = session;
     this.#hold = hold;
     this.#heldAt = liveZxidOf(session);
@@ -80,9 +92,15 @@ export class HeldWork {
     return this.#isLost;
   }
 
-  /** Calls the work's function. `outer` is a result of {@link enclosingWorks}. */
-  enter<T>(fn: () => T, outer: Works = []): T {
-    return storage.run([...outer, this], fn);
+  /** Calls the work's function as part of the `outer` work, unless it is the successor of that. */
+  enter<T>(fn: () => T, outer?: Works): T {
+    return storage.run(outer === undefined ? [this] : [...outer.filter((work) => !this.#succeeds(work)), this], fn);
+  }
+
+  /** Whether this has the lock that `other` has lost. */
+  #succeeds(other: HeldWork): boolean {
+    if (other.kind !== 'lock' || !other.isLost) return false;
+    return other.paths.some((lost) => this.paths.some((path) => parentOf(path) === parentOf(lost)));
   }
 
   /** Must precede the release of the hold. A function that has failed can have left branches that still run. */
@@ -91,16 +109,17 @@ export class HeldWork {
     if (hasFailed && !this.#hold.isOver()) this.#lose();
   }
 
-  /** Whether anyone else has made this write since the loss. */
-  isOutdatedBy(path: string, { mzxid, version }: LastWrite): boolean {
+  /** Whether anyone but the work in the instance of `session` has made this write since the loss. */
+  isOutdatedBy(session: Session, path: string, { mzxid, version }: LastWrite): boolean {
     if (!this.isLost || compareZxid(mzxid, this.#heldAt) <= 0) return false;
     const own = this.#own?.get(path);
-    return own === undefined || compareZxid(mzxid, own.mzxid) > 0 || (own.version ?? version) !== version;
+    if (own?.instance !== instanceOf(session)) return true;
+    return compareZxid(mzxid, own.mzxid) > 0 || (own.version ?? version) !== version;
   }
 
   /** The error for a write that {@link isOutdatedBy} forbids. */
   refusal(path: string): ZabError {
-    const what = `the work under ${this.#hold.paths[0]} has timed out, failed or lost its hold`;
+    const what = `the work under ${this.paths[0]} has timed out, failed or lost its hold`;
     const message = `ENDED_HOLD ${path}: ${what}, and this has been written since, so the late write was not applied`;
     return new ZabError('ENDED_HOLD', message, 'not-done', path);
   }
@@ -158,29 +177,33 @@ export const isLate = (works: Works): boolean => works.some((work) => work.isLos
  */
 export function checkLate(
   works: Works | undefined,
+  session: Session,
   path: string,
   last: LastWrite | null | undefined,
   key = path,
 ): void {
-  for (const work of works ?? []) if (last && work.isOutdatedBy(key, last)) throw work.refusal(path);
+  for (const work of works ?? []) if (last && work.isOutdatedBy(session, key, last)) throw work.refusal(path);
 }
 
 /** Records that `session` has completed a write for `works`. `written` is called only if that matters. */
 export function recordWrite(
   works: Works,
   session: Session,
-  written: () => Iterable<readonly [path: string, write: OwnWrite]>,
+  written: () => Iterable<readonly [path: string, write: LastWrite]>,
 ): void {
-  for (const work of works)
-    if (work.mustRemember(session)) for (const [path, write] of written()) work.remember(path, write);
+  for (const work of works) {
+    if (!work.mustRemember(session)) continue;
+    const instance = instanceOf(session);
+    for (const [path, { mzxid, version }] of written()) work.remember(path, { mzxid, version, instance });
+  }
 }
 
 /**
  * Whether a late increment counts as a write of its work, which it does unless another's precedes it. Otherwise the work
  * could replace that one afterwards. Increments need no read from then on ({@link isOverwritten}).
  */
-export function isOwnIncrement(works: Works, path: string, last: LastWrite | undefined): boolean {
-  const outdated = last === undefined ? [] : works.filter((work) => work.isOutdatedBy(path, last));
+export function isOwnIncrement(works: Works, session: Session, path: string, last: LastWrite | undefined): boolean {
+  const outdated = last === undefined ? [] : works.filter((work) => work.isOutdatedBy(session, path, last));
   for (const work of outdated) work.remember(path, OVERWRITTEN);
   return outdated.length === 0;
 }

@@ -150,10 +150,11 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
 
   /** Only this object writes the data, so its own calls decide the rule for late work. */
   #want(data: DataInput): void {
-    const works = currentWorks();
-    if (this.#update?.works !== works) checkLate(works, this.#claim.path, this.#update);
+    const [works, session] = [currentWorks(), this.#lastSession];
+    if (session !== undefined && this.#update?.works !== works)
+      checkLate(works, session, this.#claim.path, this.#update);
     this.#claim.want(data);
-    this.#update = { works, mzxid: nextZxid(this.#lastSession?.lastZxid ?? ZXID_NONE) };
+    this.#update = { works, mzxid: nextZxid(session?.lastZxid ?? ZXID_NONE) };
   }
 
   async #run(source: Session | KeptSession): Promise<void> {

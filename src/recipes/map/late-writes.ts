@@ -24,8 +24,8 @@ export function runLate(attempt: Attempt, write: JudgedWrite, works: Works): unk
       const key = layout.entryAt(path);
       if (key === undefined || layout.entryOf(key) !== path) continue;
       const last = draft.lastWriteOf(key);
-      if (write.addition === undefined) checkLate(works, path, last);
-      else if (!isOwnIncrement(works, path, last)) return result;
+      if (write.addition === undefined) checkLate(works, attempt.session, path, last);
+      else if (!isOwnIncrement(works, attempt.session, path, last)) return result;
     }
   }
   write.written = [...paths];

@@ -105,7 +105,7 @@ export const discardDeadLetter = (context: QueueContext, id: string, signal: Abo
   endDeadLetter(context, id, signal, async ({ name }, planning) => {
     const path = childPath(context.parents.deadLetters, name);
     const [stat, found] = await Promise.all([statOf(context, path, planning), linkAt(context, path, planning)]);
-    checkLate(context.works, path, stat);
+    checkLate(context.works, context.session, path, stat);
     return stat === null
       ? []
       : [{ type: 'delete', path }, ...unlink(context.parents, ownLink(found, stat.czxid), path)];

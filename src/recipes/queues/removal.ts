@@ -14,7 +14,7 @@ export async function removeElement(context: QueueContext, id: string, signal: A
   const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
     const { link } = await inspectId(context, id, planning);
     if (link?.element === undefined) return [];
-    checkLate(context.works, link.element, link.index, indexPath(parents, id));
+    checkLate(context.works, context.session, link.element, link.index, indexPath(parents, id));
     [directory, name] = split(link.element);
     // A transaction cannot check that a znode is absent, except by creating it.
     const unclaimed = createAndDelete(childPath(parents.taken, name));

@@ -83,7 +83,7 @@ class Updates implements Planner<Call, Snapshot> {
 
   async plan(round: Round<Call>, found: Snapshot | undefined): Promise<Next<Call>> {
     if (round.isBlind && round.calls[0].write.addition !== undefined) return this.#planAdditions(round);
-    const { calls, data } = await this.#applyAll(round.calls, found);
+    const { calls, data } = await this.#applyAll(round, found);
     // The time that these async functions took says nothing about the next calls.
     round.startedAt = this.clock.now();
     if (data === undefined) return { calls, operations: [] };
@@ -111,7 +111,10 @@ class Updates implements Planner<Call, Snapshot> {
   }
 
   /** Answers the calls, except those that are slow. `data` is the value after them, if any has changed it. */
-  async #applyAll(all: readonly Call[], found: Snapshot | undefined): Promise<{ calls: Call[]; data?: Data }> {
+  async #applyAll(
+    { calls: all, session }: Round<Call>,
+    found: Snapshot | undefined,
+  ): Promise<{ calls: Call[]; data?: Data }> {
     const { clock } = this;
     const steps: { readonly call: Call; readonly data?: Data }[] = [];
     let firstWait: number | undefined;
@@ -120,7 +123,7 @@ class Updates implements Planner<Call, Snapshot> {
       const before = steps.at(-1)?.data;
       let result = call.isOver
         ? undefined
-        : (this.#refusalOf(call, found) ?? call.write.apply(before ?? found?.data ?? null));
+        : (this.#refusalOf(call, session, found) ?? call.write.apply(before ?? found?.data ?? null));
       if (result !== undefined && 'later' in result) {
         firstWait ??= clock.now();
         result = await this.#inTime(call, result.later);
@@ -136,13 +139,13 @@ class Updates implements Planner<Call, Snapshot> {
   }
 
   /** Applies the rule for late work. A znode that still has its initial value has not been written. */
-  #refusalOf(call: Call, found: Snapshot | undefined): UpdateResult | undefined {
+  #refusalOf(call: Call, session: Session, found: Snapshot | undefined): UpdateResult | undefined {
     const { late, write } = call;
     if (late === undefined || write.znode.isUnset(found!)) return undefined;
     const last = { mzxid: found!.zxid, version: found!.version };
     try {
-      if (!write.isIncrement) checkLate(late, this.path, last);
-      else if (!isOwnIncrement(late, this.path, last)) call.works = undefined;
+      if (!write.isIncrement) checkLate(late, session, this.path, last);
+      else if (!isOwnIncrement(late, session, this.path, last)) call.works = undefined;
       return undefined;
     } catch (error) {
       return { error };

@@ -452,6 +452,25 @@ describe('work inside work', () => {
     expect(await inWork(write)).toBe('applied');
   });
 
+  it.each([1, 2])(
+    'the next holder of a lost lock is its successor, also inside its function at server %i',
+    async (id) => {
+      const [here, there] = [await statusAt(node()), await statusAt(node(id))];
+      const { inWork } = await begin(KINDS['lock.run']);
+      await expire(() => node(2).session.set('/status/order', 'newer'));
+      const next = () => new Lock(node(id).session, '/held').run(() => there.set('order', 'successor'));
+      expect([await inWork(next), await inWork(() => here.set('order', 'late'))]).toEqual(['applied', 'ENDED_HOLD']);
+    },
+  );
+
+  it('what lost work writes through another instance is its own only there', async () => {
+    const [here, there] = [await statusAt(node()), await statusAt(node(2))];
+    const { inWork } = await lostJob();
+    const outcomes = [];
+    for (const map of [there, there, here]) outcomes.push(await inWork(() => map.set('order', 'late')));
+    expect(outcomes).toEqual(['applied', 'applied', 'ENDED_HOLD']);
+  });
+
   it('a job or a term that lost work has started is healthy', async () => {
     const status = await statusAt(node());
     const { inWork } = await lostJob();
