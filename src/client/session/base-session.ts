@@ -26,6 +26,7 @@ import type {
   Stat,
   SyncRequest,
 } from '../../base/model/records.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { hostProcess } from '../../base/util/host-process.ts';
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import type { MemoryAccount } from '../../base/util/memory-account.ts';
@@ -45,7 +46,7 @@ import { copyOfData, copyOfOperation } from './copies.ts';
 import { inSteps, signalOf } from './deadline.ts';
 import type { Drain } from './drain.ts';
 import { INTERNALS, type SessionInternals } from './internals.ts';
-import { lateSteps, recordCall, type Written, writtenBy } from './late-calls.ts';
+import { recordCall, type Written, writtenBy } from './late-calls.ts';
 import { currentWorks, isLate, type Works } from './late-work.ts';
 import { LeaseTerms } from './lease-terms.ts';
 import { GuardedEmitter, type ListenerErrors } from './listeners.ts';
@@ -62,8 +63,8 @@ import {
 import { procedureRequest } from './procedures.ts';
 import { ReadyCalls } from './ready.ts';
 import { markWrites } from './repeatable.ts';
-import { type SetSteps, setOne, setOperation, setRequest } from './set.ts';
-import { SetQueue } from './set-queue.ts';
+import { setOperation, setRequest } from './set.ts';
+import { type CallLimits, SetQueue, type Task } from './set-queue.ts';
 import { createPath, deleteTree } from './subtrees.ts';
 import { INSPECT, sessionSummary } from './summary.ts';
 import { SESSION_WRITES, USAGES } from './usages.ts';
@@ -81,8 +82,8 @@ import { type WatchOwner, watchOf } from './watch-owner.ts';
  *
  * A session's requests take effect in the order of its calls. A `set` can need several requests, so later calls wait
  * behind it in the `SetQueue`, including `close`. Otherwise a `set` of a missing znode, followed at once by `close`,
- * could end the session before the znode is created. The same holds for a late write (late-work.ts). `createPath` and
- * `deleteTree` hold back no later call.
+ * could end the session before the znode is created. `createPath` and `deleteTree` hold back no later call, and a
+ * late write (late-work.ts) holds back only those of its own work.
  */
 
 /** Why a session rejects calls while it is ending and after it has ended. */
@@ -123,13 +124,15 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   readonly [INTERNALS]: SessionInternals;
   readonly lease = new LeaseTerms();
   protected readonly settler = new CallSettler();
-  /** A subclass passes a call to this queue if the queue {@link SetQueue.claimsCall | claims} the call. */
-  protected readonly sets: SetQueue = new SetQueue(this, this.settler, {
+  readonly #limits: CallLimits = {
     admit: (call, waiting) => this.admitWaiting(call, waiting),
     release: (call) => this.releaseWaiting(call),
     parentBytes: (path) =>
       sizeBound({ op: Op.create, path, data: null, acl: this.#options.defaultAcl, flags: 0, ttl: 0 }),
-  });
+  };
+  readonly #sets: SetQueue = new SetQueue(this, this.settler, this.#limits);
+  /** The queue of each lost work that has written. Undefined before the first. */
+  #lateQueues: WeakMap<Works, SetQueue> | undefined;
   protected readonly readyCalls = new ReadyCalls();
   protected readonly closeCalled = new AbortController();
   protected currentState: SessionState;
@@ -184,6 +187,13 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   get state(): SessionState {
     return this.currentState;
+  }
+
+  /** A subclass passes a call to this queue if the queue {@link SetQueue.claimsCall | claims} the call. */
+  protected get sets(): SetQueue {
+    const works = this.#lateQueues && currentWorks();
+    const late = works && this.#lateQueues!.get(works);
+    return late === undefined || late.isEmpty ? this.#sets : late;
   }
 
   protected staleness(): number {
@@ -276,7 +286,9 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     const works = currentWorks();
     if (works === undefined || !isLate(works)) return this.write(CallKind.delete, path, options, request);
     const version = options?.version;
-    return this.#writeLate(works, path, options, request, (steps, signal) => steps.delete(path, { version, signal }));
+    return this.#writeLate(works, path, options, request, (signal) => ({
+      run: (steps) => steps.delete(path, { version, signal }),
+    }));
   }
 
   deleteTree(path: string, options?: CallOptions): Promise<void> {
@@ -289,10 +301,13 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       const [works, set] = [currentWorks(), setOperation(path, data, options)];
       if (works === undefined || !isLate(works))
         return this.#asJob(() => this.sets.add(path, this.signalOf(options), sizeBound(request), set));
-      const write = async (steps: SetSteps, signal?: AbortSignal): Promise<{ created: boolean }> => ({
-        created: (await setOne(steps, this.id, set, signal)) === null,
-      });
-      return this.#writeLate(works, path, options, () => request, write);
+      return this.#writeLate(
+        works,
+        path,
+        options,
+        () => request,
+        () => set,
+      );
     } catch (error) {
       return Promise.reject(error);
     }
@@ -313,9 +328,9 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
         [path, stat],
       ]);
     const [copy, version] = [copyOfData(data), options?.version];
-    return this.#writeLate(works, path, options, request, (steps, signal) =>
-      steps.setData(path, copy, { version, signal }),
-    );
+    return this.#writeLate(works, path, options, request, (signal) => ({
+      run: (steps) => steps.setData(path, copy, { version, signal }),
+    }));
   }
 
   setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat> {
@@ -333,7 +348,9 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       }
       const copies = operations.map(copyOfOperation);
       const request = (): LeaderRequest => ({ op: Op.multi, ops });
-      return this.#writeLate(works, ops[0].path, options, request, (steps, signal) => steps.multi(copies, { signal }));
+      return this.#writeLate(works, ops[0].path, options, request, (signal) => ({
+        run: (steps) => steps.multi(copies, { signal }),
+      }));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -368,19 +385,23 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     });
   }
 
-  /** Runs a late write in order with the other calls. `request` checks its arguments, and gives its size. */
+  /** Runs a late write after the earlier calls of its work. `request` checks its arguments, and gives its size. */
   #writeLate<T>(
     works: Works,
     path: string,
     options: CallOptions | undefined,
     request: () => LeaderRequest,
-    write: (steps: SetSteps, signal: AbortSignal | undefined) => Promise<T>,
+    taskOf: (signal: AbortSignal | undefined) => Task,
   ): Promise<T> {
     try {
       const [bytes, signal] = [sizeBound(request()), this.signalOf(options)];
-      const run = (steps: SetSteps): Promise<T> => write(lateSteps(steps, this, works), signal);
+      const queue = getOrAdd(
+        (this.#lateQueues ??= new WeakMap<Works, SetQueue>()),
+        works,
+        () => new SetQueue(this, this.settler, this.#limits, works),
+      );
       const finished = this.#options.drain?.enterWrite();
-      return this.sets.add<T>(path, signal, bytes, { run }).finally(finished);
+      return queue.add<T>(path, signal, bytes, taskOf(signal)).finally(finished);
     } catch (error) {
       return Promise.reject(error);
     }

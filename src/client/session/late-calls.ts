@@ -3,7 +3,7 @@ import type { MultiOperation, MultiResult } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Stat } from '../../base/model/records.ts';
-import { checkLate, recordWrite, type Works } from './late-work.ts';
+import { lateError, recordWrite, refusalOf, type Works } from './late-work.ts';
 import { MultiError } from './results.ts';
 import type { SetSteps } from './set.ts';
 
@@ -70,25 +70,28 @@ async function judged<Operation extends MultiOperation, T>(
 ): Promise<T> {
   const targets = replacingIn(operations);
   if (targets.length === 0) return send(operations);
+  const paths = targets.map((at) => operations[at].path);
   for (let attempt = 1; ; attempt++) {
-    const stats = await statsOf(
-      steps,
-      targets.map((at) => operations[at].path),
-      signal,
-    );
+    const stats = await statsOf(steps, paths, attempt > 1, signal);
     const pinned = [...operations];
+    let isInDoubt = false;
     for (const [i, at] of targets.entries()) {
-      const operation: Operation & { readonly version?: number | undefined } = operations[at];
-      checkLate(works, session, operation.path, stats[i]);
-      if ((operation.version ?? -1) === -1) pinned[at] = { ...operation, version: stats[i]?.version ?? NO_VERSION };
+      const { version = -1 }: { readonly path: string; readonly version?: number | undefined } = operations[at];
+      const current = stats[i]?.version ?? NO_VERSION;
+      const error = lateError(works, session, paths[i], stats[i]);
+      if (error !== undefined && attempt > 1) throw error;
+      // The read can lag behind the caller's version, or be ahead of the record of the work's own last write.
+      isInDoubt ||= error !== undefined || (version !== -1 && version !== current);
+      if (version === -1) pinned[at] = { ...operations[at], version: current };
     }
+    if (isInDoubt && attempt === 1) continue;
     try {
       return await send(pinned);
     } catch (error) {
       const at = error instanceof MultiError ? error.results.findIndex(Boolean) : 0;
       const isConflict = error instanceof ZabError && error.code === 'BAD_VERSION' && pinned[at] !== operations[at];
       if (!isConflict) throw error;
-      if (attempt === MAX_ATTEMPTS) throw works.find(({ isLost }) => isLost)!.refusal(operations[at].path);
+      if (attempt === MAX_ATTEMPTS) throw refusalOf(works, operations[at].path);
     }
   }
 }
@@ -103,11 +106,16 @@ function replacingIn(operations: readonly MultiOperation[]): number[] {
   });
 }
 
-/** The sync also lets the earlier writes of the work be recorded. Its failure leaves the write itself undone. */
-async function statsOf(steps: SetSteps, paths: string[], signal: AbortSignal | undefined): Promise<(Stat | null)[]> {
+/** A failure leaves the write itself undone. */
+async function statsOf(
+  steps: SetSteps,
+  paths: string[],
+  syncs: boolean,
+  signal: AbortSignal | undefined,
+): Promise<(Stat | null)[]> {
   const stats: (Stat | null)[] = [];
   try {
-    await steps.sync(paths[0], { signal });
+    if (syncs) await steps.sync(paths[0], { signal });
     for (let from = 0; from < paths.length; from += MAX_READS)
       stats.push(...(await Promise.all(paths.slice(from, from + MAX_READS).map((at) => steps.exists(at, { signal })))));
     return stats;

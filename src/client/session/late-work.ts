@@ -117,13 +117,6 @@ export class HeldWork {
     return compareZxid(mzxid, own.mzxid) > 0 || (own.version ?? version) !== version;
   }
 
-  /** The error for a write that {@link isOutdatedBy} forbids. */
-  refusal(path: string): ZabError {
-    const what = `the work under ${this.paths[0]} has timed out, failed or lost its hold`;
-    const message = `ENDED_HOLD ${path}: ${what}, and this has been written since, so the late write was not applied`;
-    return new ZabError('ENDED_HOLD', message, 'not-done', path);
-  }
-
   isOverwritten(path: string): boolean {
     return this.#own?.get(path) === OVERWRITTEN;
   }
@@ -171,18 +164,34 @@ export const enclosingWorks = (): Works | undefined =>
 
 export const isLate = (works: Works): boolean => works.some((work) => work.isLost);
 
+/** The error for a late write of `works` that would replace another's. */
+export function refusalOf(works: Works, path: string): ZabError {
+  const what = `the work under ${works.find(({ isLost }) => isLost)!.paths[0]} has timed out, failed or lost its hold`;
+  const result = 'and this has been written since, so its late write was not applied';
+  const advice =
+    'If a shared limiter has run your task in the context of that work, wrap the task in AsyncResource.bind';
+  return new ZabError('ENDED_HOLD', `ENDED_HOLD ${path}: ${what}, ${result}. ${advice}`, 'not-done', path);
+}
+
 /**
- * Throws ENDED_HOLD if the rule forbids `works` to replace or delete what `last` has written at `path`. Their own writes
- * of that are recorded under `key`.
+ * The error if the rule forbids `works` to replace or delete what `last` has written at `path`. Their own writes of that
+ * are recorded under `key`.
  */
-export function checkLate(
+export function lateError(
   works: Works | undefined,
   session: Session,
   path: string,
   last: LastWrite | null | undefined,
   key = path,
-): void {
-  for (const work of works ?? []) if (last && work.isOutdatedBy(session, key, last)) throw work.refusal(path);
+): ZabError | undefined {
+  const outdated = last ? works?.find((work) => work.isOutdatedBy(session, key, last)) : undefined;
+  return outdated && refusalOf([outdated], path);
+}
+
+/** Throws {@link lateError}. */
+export function checkLate(...args: Parameters<typeof lateError>): void {
+  const error = lateError(...args);
+  if (error !== undefined) throw error;
 }
 
 /** Records that `session` has completed a write for `works`. `written` is called only if that matters. */

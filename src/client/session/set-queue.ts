@@ -4,8 +4,8 @@ import type { Stat } from '../../base/model/records.ts';
 import { detached } from '../../base/util/detached.ts';
 import type { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
-import { recordCall } from './late-calls.ts';
-import { currentWorks } from './late-work.ts';
+import { lateSteps, recordCall } from './late-calls.ts';
+import { currentWorks, type Works } from './late-work.ts';
 import { addParents, existingPaths, mismatchOf, multiOfSets, type SetOperation, type SetSteps, setOne } from './set.ts';
 import { namesAttributes } from './set-attributes.ts';
 
@@ -24,13 +24,13 @@ export interface CallLimits {
   parentBytes(path: string): number;
 }
 
-/** A call of several requests that shares none with others. */
+/** A late write other than a `set`. */
 interface Sequence {
   run(steps: SetSteps): Promise<unknown>;
 }
 
 /** What a call does when its turn comes: a `set`, a sequence, or a function that makes any other call. */
-type Task = SetOperation | Sequence | (() => Promise<unknown>);
+export type Task = SetOperation | Sequence | (() => Promise<unknown>);
 
 /** A call in the queue. Its `cxid` is 1 while it is part of a batch in flight. */
 class QueuedCall extends Call {
@@ -67,9 +67,9 @@ class QueuedCall extends Call {
 }
 
 /**
- * Runs the `set` calls and the late writes of a session in order with its other calls. Both can need several requests,
- * so later calls wait here until they have settled. Consecutive sets that have waited share one transaction, so that
- * they do not take a commit each.
+ * Runs the `set` calls of a session in order with its other calls. A set can need several requests, so later calls
+ * wait here until it has settled. Consecutive sets that have waited share one transaction, so that they do not take a
+ * commit each. Lost work has a queue of its own, because all its writes are slow and must delay nobody else.
  */
 export class SetQueue {
   readonly #session: Session;
@@ -84,11 +84,12 @@ export class SetQueue {
   /** Whether the session's next call comes from this queue. */
   #isOwnCall = false;
 
-  constructor(session: Session & SetSteps, settler: CallSettler, limits: CallLimits) {
+  /** With `late`, this is the queue of that work. */
+  constructor(session: Session & SetSteps, settler: CallSettler, limits: CallLimits, late?: Works) {
     this.#session = session;
     this.#settler = settler;
     this.#limits = limits;
-    this.#steps = {
+    const steps: SetSteps = {
       create: (...args) => this.#pass(() => session.create(...args)),
       delete: (...args) => this.#pass(() => session.delete(...args)),
       setData: (...args) => this.#pass(() => session.setData(...args)),
@@ -100,6 +101,11 @@ export class SetQueue {
       whoAmI: (...args) => this.#pass(() => session.whoAmI(...args)),
       sync: (...args) => this.#pass(() => session.sync(...args)),
     };
+    this.#steps = late === undefined ? steps : lateSteps(steps, session, late);
+  }
+
+  get isEmpty(): boolean {
+    return this.#unsettled.size === 0;
   }
 
   /** Whether a new call must go through {@link add}. The session asks once for each call. */

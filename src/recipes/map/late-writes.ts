@@ -1,33 +1,54 @@
-import { checkLate, isOwnIncrement, type Works } from '../../client/session/late-work.ts';
-import type { CallTerms } from '../runtime/writer/write-call.ts';
+import { judge } from '../runtime/writer/late-writes.ts';
+import type { Answer, CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import type { Attempt } from './attempt.ts';
+import { Footprint } from './footprint.ts';
 
-/** What the rule needs of a call that changes a map. */
+/** What the rule for late work needs of a call that changes a map. */
 export interface JudgedWrite<Result = unknown> extends CallTerms {
   readonly body: (attempt: Attempt) => Result;
-  /** The znodes that the last run of a late call has written for its work. */
+  /** The znodes that it has written in the last attempt that had a late call. */
   written?: readonly string[];
 }
 
-/**
- * Runs the function of a late call, and applies the rule for late work to the keys that it has written. Those count as
- * read, so the transaction fails if one is written meanwhile. The attempt must record the call's footprint.
- */
-export function runLate(attempt: Attempt, write: JudgedWrite, works: Works): unknown {
-  write.written = [];
-  const result = write.body(attempt);
-  // A completion is a fence: it shows that the call is a healthy job's, whatever its async context is.
-  if (attempt.hasCompleted) return result;
-  const paths = new Set(attempt.footprint!.written);
-  for (const [{ layout }, draft] of attempt.drafts) {
-    for (const path of paths) {
+type Call = WriteCall<JudgedWrite>;
+
+/** Runs the calls of an attempt of which some are late, and applies the rule to the keys that those write. */
+export class LateJudge {
+  readonly #attempt: Attempt;
+  /** By path: the last call that has written the znode in this attempt. */
+  readonly #writers = new Map<string, Call>();
+
+  constructor(attempt: Attempt) {
+    this.#attempt = attempt;
+  }
+
+  /** Like {@link Attempt.run}. */
+  run(call: Call, footprint = new Footprint()): Answer {
+    const { write } = call;
+    write.written = [];
+    return this.#attempt.run((attempt) => {
+      const result = write.body(attempt);
+      // A completion is a fence: it shows that the call is a healthy job's, whatever its async context is.
+      call.isDisowned = call.late !== undefined && attempt.hasCompleted;
+      if (call.late !== undefined && !attempt.hasCompleted)
+        for (const path of footprint.written) this.#judge(call, path);
+      write.written = footprint.written.slice();
+      return result;
+    }, footprint);
+  }
+
+  keep(call: Call): void {
+    for (const path of call.write.written!) this.#writers.set(path, call);
+  }
+
+  /** A key that is judged counts as read, so the transaction fails if it is written meanwhile. */
+  #judge(call: Call, path: string): void {
+    const { drafts, session } = this.#attempt;
+    for (const [{ layout }, draft] of drafts) {
       const key = layout.entryAt(path);
       if (key === undefined || layout.entryOf(key) !== path) continue;
-      const last = draft.lastWriteOf(key);
-      if (write.addition === undefined) checkLate(works, attempt.session, path, last);
-      else if (!isOwnIncrement(works, attempt.session, path, last)) return result;
+      const found = { path, last: draft.lastWriteOf(key), earlier: this.#writers.get(path) };
+      judge(call, session, found, call.write.addition !== undefined);
     }
   }
-  write.written = [...paths];
-  return result;
 }

@@ -33,7 +33,7 @@ import type { MapParts } from './draft.ts';
 import type { Put } from './entry-writes.ts';
 import { explained } from './errors.ts';
 import { Footprint } from './footprint.ts';
-import { type JudgedWrite, runLate } from './late-writes.ts';
+import { type JudgedWrite, LateJudge } from './late-writes.ts';
 
 /*
  * Plans the writes of a map. Each call's function runs on the local copy of the map. A *draft* for each map involved
@@ -191,6 +191,7 @@ export class MapPlanner implements Planner<MapCall, void> {
   /** Runs the functions without yielding. */
   #prepare(round: Round<MapCall>): Prepared {
     const attempt = new Attempt(round.session);
+    const judge = round.calls.some(({ late }) => late !== undefined) ? new LateJudge(attempt) : undefined;
     const included = new Set<MapCall>();
     /** The lanes whose next call must wait for the next transaction. */
     const stalled = new Set<Key>();
@@ -199,14 +200,11 @@ export class MapPlanner implements Planner<MapCall, void> {
       if (call.isOver || stalled.has(call.key)) continue;
       const footprint = call.key === undefined ? new Footprint() : undefined;
       const hasFenceEnded = call.fence !== undefined && attempt.steps.some((step) => step === call.fence);
-      const { write, late } = call;
-      call.answer =
-        late === undefined
-          ? attempt.run(write.body, footprint)
-          : attempt.run(() => runLate(attempt, write, late), footprint ?? new Footprint());
+      call.answer = judge?.run(call, footprint) ?? attempt.run(call.write.body, footprint);
       const isNext = !call.isOver && (footprint === undefined || this.#assignLane(round, call, footprint, included));
       if (isNext && !hasFenceEnded && !attempt.isPremature) {
         attempt.keepCall(call);
+        judge?.keep(call);
         included.add(call);
       } else {
         attempt.discardCall();

@@ -1,13 +1,13 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
-import { checkLate, isOwnIncrement } from '../../client/session/late-work.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { IncrementOf, withIncrements } from '../runtime/writer/increments.ts';
+import { judge } from '../runtime/writer/late-writes.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import type { Next } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
@@ -118,18 +118,20 @@ class Updates implements Planner<Call, Snapshot> {
     const { clock } = this;
     const steps: { readonly call: Call; readonly data?: Data }[] = [];
     let firstWait: number | undefined;
+    let lastWriter: Call | undefined;
     for (const call of all) {
       if (steps.length > 0 && firstWait !== undefined && clock.now() - firstWait >= BATCH_TIMEOUT) break;
       const before = steps.at(-1)?.data;
       let result = call.isOver
         ? undefined
-        : (this.#refusalOf(call, session, found) ?? call.write.apply(before ?? found?.data ?? null));
+        : (this.#refusalOf(call, session, found, lastWriter) ?? call.write.apply(before ?? found?.data ?? null));
       if (result !== undefined && 'later' in result) {
         firstWait ??= clock.now();
         result = await this.#inTime(call, result.later);
       }
       if (result === undefined) continue;
       call.answer = result;
+      if ('data' in result) lastWriter = call;
       steps.push({ call, data: 'data' in result ? result.data : before });
     }
     // Later results include the update of a caller that has since aborted.
@@ -139,14 +141,12 @@ class Updates implements Planner<Call, Snapshot> {
   }
 
   /** Applies the rule for late work. A znode that still has its initial value has not been written. */
-  #refusalOf(call: Call, session: Session, found: Snapshot | undefined): UpdateResult | undefined {
+  #refusalOf(call: Call, session: Session, found: Snapshot | undefined, earlier?: Call): UpdateResult | undefined {
     const { late, write } = call;
-    if (late === undefined || write.znode.isUnset(found!)) return undefined;
-    const last = { mzxid: found!.zxid, version: found!.version };
+    if (late === undefined) return undefined;
+    const last = write.znode.isUnset(found!) ? undefined : { mzxid: found!.zxid, version: found!.version };
     try {
-      if (!write.isIncrement) checkLate(late, session, this.path, last);
-      else if (!isOwnIncrement(late, session, this.path, last)) call.works = undefined;
-      return undefined;
+      return void judge(call, session, { path: this.path, last, earlier }, write.isIncrement);
     } catch (error) {
       return { error };
     }

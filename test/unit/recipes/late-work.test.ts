@@ -341,6 +341,23 @@ describe('late work', () => {
     expect([...counts]).toEqual([['shared', 98]]);
   });
 
+  it('shares transactions with the increments of other lost work', async () => {
+    const { session } = node();
+    const [counts, counter] = [
+      await run(SharedMap.open(node(), '/counts', { codec: int })),
+      new Counter(session, '/counter'),
+    ];
+    const add = () => Promise.all([counts.increment('a'), counter.add()]);
+    const branches: (() => Promise<unknown>)[] = [];
+    const fail = () => Promise.reject(branches.push(AsyncResource.bind(add)));
+    await run(
+      Promise.allSettled([add(), ...Array.from({ length: 100 }, (_, i) => new Lock(session, `/locks/${i}`).run(fail))]),
+    );
+    const writes = countCalls(session.current!, 'multi');
+    await run(Promise.all(branches.map((branch) => branch())));
+    expect([counts.get('a'), await run(counter.get()), writes()]).toEqual([101, 101, 2]);
+  });
+
   it('shares transactions among its writes of a key', async () => {
     const counts = await run(SharedMap.open(node(), '/counts', { codec: int }));
     const { inWork } = await lostJob();
@@ -402,12 +419,12 @@ describe('a late write in a race', () => {
 });
 
 describe('a late write', () => {
-  it("keeps the order of a session's calls, and their own errors", async () => {
+  it("keeps the order of its work's calls, and their own errors", async () => {
     const { session } = node();
     await run(session.set('/status/order', 'older'));
     const { enter, inWork } = await lostJob();
-    const late = enter(() => session.setData('/status/order', 'late'));
-    const [{ version }, read] = await run(Promise.all([late, session.getData('/status/order')]));
+    const both = () => Promise.all([session.setData('/status/order', 'late'), session.getData('/status/order')]);
+    const [{ version }, read] = await run(enter(both));
     expect(read.text()).toBe('late');
     expect(await inWork(() => session.setData('/status/order', '', { version: version + 1 }))).toBe('BAD_VERSION');
     expect(await inWork(() => session.setData('/missing', ''))).toBe('NO_NODE');
@@ -415,6 +432,36 @@ describe('a late write', () => {
     expect(await inWork(() => session.delete('/status/order', { signal: AbortSignal.abort() }))).toBe('ABORTED');
   });
 
+  it('delays no call of others in its session, and shares transactions with its next sets', async () => {
+    const { session } = node();
+    const { enter } = await lostJob();
+    const writes = countCalls(session.current!, 'multi');
+    const done: string[] = [];
+    const all = (write: (i: number) => Promise<unknown>) =>
+      Promise.all(Array.from({ length: 500 }, (_, i) => write(i)));
+    const late = enter(() =>
+      all((i) => session.set(`/late/${i}`, '')).then(() => all((i) => session.delete(`/late/${i}`))),
+    );
+    await run(
+      Promise.all([
+        late.then(() => done.push('late')),
+        session.set('/healthy', '').then(() => done.push(`${node().tree.getChildren('/late')?.length ?? 0}`)),
+      ]),
+    );
+    expect([Number(done[0]) <= 101, done[1], node().tree.getChildren('/late')]).toEqual([true, 'late', []]);
+    expect(writes()).toBeLessThan(10);
+  });
+
+  it.each(['map.set', 'value.set'])('of %s is refused behind a write of another in its transaction', async (name) => {
+    const { write } = await run(REPLACEMENTS[name](node().session));
+    const [first, second] = [await begin(KINDS['lock.run']), await begin()];
+    for (const { fail } of [first, second]) await fail();
+    const outcomes = [first, first, second, first].map(({ enter }) => outcomeOf(enter(write)));
+    expect(await run(Promise.all(outcomes))).toEqual(['applied', 'applied', 'ENDED_HOLD', 'applied']);
+  });
+});
+
+describe('a late write of a map', () => {
   it('does not take a write for its own that has shared its turn', async () => {
     const status = await statusAt(node());
     const { enter, inWork } = await lostJob();

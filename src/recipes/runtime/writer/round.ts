@@ -284,7 +284,6 @@ export class Round<Call extends WriteCall> {
         if (calls[0]?.isAlone) return calls;
         if (turnsLate(this.#planner, call)) markLate(this.#planner, call);
         if (calls.length >= limit || (call.isAlone && calls.length > 0)) break;
-        if (this.isOptimistic ? call.late !== undefined : calls.length > 0 && call.late !== calls[0].late) break;
         if (this.isBlind && !call.write.isBlind) {
           // Increments join the round of an update behind them, which would otherwise wait for theirs.
           if (calls[start]?.write.addition !== undefined) calls.splice(start)[0].write.isBlind = false;

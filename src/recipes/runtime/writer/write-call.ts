@@ -47,6 +47,8 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   works: Works | undefined;
   /** The same work, once that is lost and the planner must judge the call. */
   late: Works | undefined;
+  /** Set if the current plan of a late call must not count as a write of its work. */
+  isDisowned = false;
   /** The path of the claim of the job that makes the call, and whether the leader is told of that. */
   readonly payer: string | undefined;
   isAnnounced = false;

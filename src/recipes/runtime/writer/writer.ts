@@ -27,7 +27,7 @@ import type { WriteCall } from './write-call.ts';
  *   not depend on each other get separate *sections*, and those of a refused section join the next round.
  * - A lane is *apart* if it needs a round of its own, which retries after a conflict and, if it reads, takes turns with
  *   other sessions. That applies to a contended lane, so that it delays no other, to the lanes of a planner that does
- *   not mix keys, and to a lane whose first call is alone or late (late-writes.ts).
+ *   not mix keys, and to a lane whose first call is alone.
  * - A call is *alone* if it shares its transaction with no other call, even of its key. When a shared transaction is
  *   refused, each of its calls is tried alone, so that only the call at fault fails.
  *
@@ -180,7 +180,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     if (lane instanceof CommonLane) return this.#dissolve(lane);
     if (first === undefined) return void this.lanes.delete(lane.key);
     const isContended = lane.isContended || first.givesWay || first.losses >= MAX_LOSSES;
-    const isApart = first.isAlone || first.late !== undefined || isContended || !this.planner.mixesKeys;
+    const isApart = first.isAlone || isContended || !this.planner.mixesKeys;
     this.#ready[isApart ? 'apart' : first.write.isBlind ? 'blind' : 'reading'].add(lane);
     this.#schedule();
   }

@@ -70,8 +70,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'a decrement in `finally` is refused',
     plan: 'recipes',
     file: 'src/recipes/map/late-writes.ts',
-    find: 'if (write.addition === undefined) checkLate(',
-    replace: 'if (path) checkLate(',
+    find: 'call.write.addition !== undefined',
+    replace: 'false',
     seeds: 60,
   },
   {
@@ -88,8 +88,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: "a successor's write between the two is overwritten",
     plan: 'recipes',
     file: 'src/client/session/late-calls.ts',
-    find: 'stats[i]?.version ?? NO_VERSION',
-    replace: '-1',
+    find: 'version: current }',
+    replace: 'version: -1 }',
     seeds: 150,
   },
   {
@@ -97,8 +97,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'it overwrites its successor',
     plan: 'recipes',
     file: 'src/recipes/values/updates.ts',
-    find: 'if (!write.isIncrement) checkLate(late, session, this.path, last);',
-    replace: 'if (!write.isIncrement) return undefined;',
+    find: 'if (late === undefined) return undefined;',
+    replace: 'if (write) return undefined;',
     seeds: 60,
   },
   {
