@@ -13,12 +13,18 @@ export async function checkSubtreeCopy(address: string, dataDir: string): Promis
   const [, ...deleted] = await Promise.all(Array.from({ length: 600 }, add));
   await local.multi(deleted.map(({ path }) => ({ type: 'delete', path })));
   await local.setAcl('/tree/jobs', READ_ACL);
+  await local.create('/tree/later', null, { mode: 'container' });
   try {
     expect(await run('copy', ours.connectString, '/tree', address)).toMatchObject({ code: 0, stderr: '' });
     const [original, copy] = [await run('export', ours.connectString, '/tree'), await run('export', address, '/tree')];
     expect(copy.stderr).toContain('the server does not report modes');
     const { znodes } = JSON.parse(original.stdout);
-    expect(znodes[1]).toMatchObject({ mode: 'container', nextSequence: 600 });
+    // The leader keeps a container that was given an ACL, so its copy is persistent.
+    expect([znodes[1].mode ?? 'persistent', znodes[1].nextSequence, znodes.at(-1).mode]).toEqual([
+      'persistent',
+      600,
+      'container',
+    ]);
     expect(JSON.parse(copy.stdout).znodes).toEqual(znodes.map((znode) => ({ ...znode, mode: undefined })));
     expect(JSON.parse((await run('export', dataDir, '/tree')).stdout).znodes).toEqual(znodes);
     expect(await run('copy', address, '/tree', '/tree/jobs/x')).toMatchObject({

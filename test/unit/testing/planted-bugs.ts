@@ -102,7 +102,9 @@ export const consumer =
     const committed = new Set();
     sim.spawn(async ({ node: { session } }) => {
       const checkpoint = new SharedValue(session, '/offset', { codec: int, initial: 0 });
-      const consume = async (hold) => {
+      // Unlike the function of `lock.run`, the code after `acquire` is protected by nothing but its fence.
+      const consume = async () => {
+        await using hold = await new Lock(session, '/lock').acquire();
         for (let offset = (await checkpoint.get()).value + 1; !hold.signal.aborted; offset++) {
           await sleep(2000);
           await checkpoint.set(offset, isFenced ? { fence: hold } : {});
@@ -110,7 +112,7 @@ export const consumer =
           committed.add(offset);
         }
       };
-      await repeat(() => new Lock(session, '/lock').run(consume));
+      await repeat(consume);
     });
     await sim.advance(duration);
   };
