@@ -29,6 +29,7 @@ import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
 import { type Codec, checkedCodec } from '../values/codecs.ts';
+import { FunctionResult } from '../values/function-result.ts';
 import { updated } from '../values/revisions.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
@@ -405,7 +406,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       if (value === undefined && seen === undefined) return undefined;
       if (value === undefined) throw badArgument(NO_RETURN, parts.layout.entryOf(key));
       const old = (): Put['data'] | null => (seen === undefined ? null : draft.dataOf(key));
-      const stored = updated(parts.codec, old, value, parts.layout.entryOf(key));
+      // A function that has read the map can have copied the value from there.
+      const result = write.footprint === undefined ? new FunctionResult(value, change) : value;
+      const stored = updated(parts.codec, old, result, parts.layout.entryOf(key));
       draft.set(key, { data: stored.data, expiry }, keeps);
       return stored.value;
     };

@@ -1,6 +1,6 @@
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { hasPrivateFields } from '../../base/util/instances.ts';
-import { type Fields, fingerprint } from './fingerprint.ts';
+import { type Fields, fingerprint, isRecord } from './fingerprint.ts';
 import { type Field, isObject, ownField, type Path, setField } from './json-fields.ts';
 import { formOf, hasFields, isAlike } from './likeness.ts';
 
@@ -9,6 +9,8 @@ export interface Copy extends Field {
   readonly seen: unknown;
   /** Whether its stored form differs from what the function got. */
   readonly isConverted: boolean;
+  /** Whether it is inside an element of a list that was matched only by its resemblance. */
+  readonly isGuessed: boolean;
 }
 
 /** A stored field that the function did not get. The schema has ignored it, or has made other fields of it. */
@@ -24,6 +26,15 @@ export interface Edit extends Field {
   readonly seen: unknown;
 }
 
+/** A part of the old value. */
+interface Origin {
+  readonly stored: unknown;
+  readonly seen: unknown;
+}
+
+/** Whether the part of the result at a path can be a copy. Its fields can be copies even if it cannot. */
+export type CanCopy = (path: Path) => boolean;
+
 /**
  * Compares the result of an update's function with what it has `seen`, which a schema has made of the `stored` JSON. All
  * paths are those of the result.
@@ -34,42 +45,67 @@ export class Comparison {
   readonly edits: Edit[] = [];
   /** The result, in which each copy has its stored form. */
   readonly input: unknown;
-  readonly #matchesElements: boolean;
+  readonly #canCopy: CanCopy;
+  readonly #old: Origin;
+  #elements: Map<unknown, Origin> | undefined;
 
-  constructor(stored: unknown, seen: unknown, result: unknown, matchesElements = true) {
-    this.#matchesElements = matchesElements;
+  constructor(stored: unknown, seen: unknown, result: unknown, canCopy: CanCopy = () => true) {
+    this.#canCopy = canCopy;
+    this.#old = { stored, seen };
     this.input = this.#merge(stored, seen, result, [], false);
   }
 
   #merge(stored: unknown, seen: unknown, result: unknown, path: Path, isGuessed: boolean): unknown {
-    if (seen === undefined) return result;
+    if (seen === undefined) return this.#withMoved(result, path);
     const isConverted = !isAlike(stored, seen);
-    if (isAlike(seen, result)) {
-      this.copies.push({ path, value: stored, seen, isConverted });
+    if (isAlike(seen, result) && this.#canCopy(path)) {
+      this.copies.push({ path, value: stored, seen, isConverted, isGuessed: isGuessed && !isElement(path) });
       return stored;
     }
     if (stored === undefined) this.edits.push({ path, value: result, seen });
-    if (!isConverted) return result;
+    if (!isConverted) return this.#withMoved(result, path);
     const [before, after] = [formOf(seen), formOf(result)];
     if (hasFields(stored) && hasFields(before) && hasFields(after)) {
       // An instance might have a field that its JSON lacks.
       if (before === seen && !hasPrivateFields(before)) this.#addUnseen(stored, before, after, path, isGuessed);
       return this.#mergeFields(stored, before, after, path, isGuessed);
     }
-    if (!this.#matchesElements || !Array.isArray(stored) || !Array.isArray(before) || !Array.isArray(after))
-      return result;
+    if (!Array.isArray(stored) || !Array.isArray(before) || !Array.isArray(after)) return result;
     return this.#mergeElements(stored, before, after, path);
   }
 
-  #mergeElements(stored: unknown[], before: unknown[], after: unknown[], path: Path): unknown[] {
-    const origins = originsOf(before, after);
+  #mergeElements(stored: unknown[], before: unknown[], after: unknown[], list: Path): unknown[] {
+    const origins = originsOf(stored, before, after);
     return Array.from(after, (element, i) => {
-      const seen = before[origins[i]];
-      if (stored.length === before.length) return this.#merge(stored[origins[i]], seen, element, [...path, i], true);
+      const [seen, path] = [before[origins[i]], [...list, i]];
+      if (!this.#canCopy(path)) return element;
+      if (stored.length === before.length) {
+        const origin = (isAlike(seen, element) ? undefined : this.#originOf(element)) ?? {
+          stored: stored[origins[i]],
+          seen,
+        };
+        return this.#merge(origin.stored, origin.seen, element, path, true);
+      }
       // The schema has added or removed elements, so the stored form of a copy is unknown.
-      if (isAlike(seen, element)) this.copies.push({ path: [...path, i], value: element, seen, isConverted: true });
+      if (isAlike(seen, element)) this.copies.push({ path, value: element, seen, isConverted: true, isGuessed: false });
       return element;
     });
+  }
+
+  #originOf(element: unknown): Origin | undefined {
+    if (!hasFields(element)) return undefined;
+    const origin = (this.#elements ??= convertedElements(this.#old, new Map())).get(fingerprint(element));
+    return origin !== undefined && isAlike(origin.seen, element) ? origin : undefined;
+  }
+
+  /** A new part of the result, in which the elements from other lists have their stored form. */
+  #withMoved(part: unknown, path: Path): unknown {
+    if (!isObject(part) || (isElement(path) && !this.#canCopy(path))) return part;
+    const origin = isElement(path) ? this.#originOf(part) : undefined;
+    if (origin !== undefined) return this.#merge(origin.stored, origin.seen, part, path, true);
+    if (Array.isArray(part)) return Array.from(part, (element, i) => this.#withMoved(element, [...path, i]));
+    if (!isRecord(part) || 'toJSON' in part) return part;
+    return Object.fromEntries(Object.keys(part).map((name) => [name, this.#withMoved(part[name], [...path, name])]));
   }
 
   #addUnseen(stored: Fields, before: Fields, after: Fields, path: Path, isGuessed: boolean): void {
@@ -88,10 +124,24 @@ export class Comparison {
   }
 }
 
+/** Adds the converted objects in all lists to `found`, by fingerprint. */
+function convertedElements({ stored, seen }: Origin, found: Map<unknown, Origin>): Map<unknown, Origin> {
+  if (!isObject(stored) || !isObject(seen) || (Array.isArray(stored) && stored.length !== seen.length)) return found;
+  for (const name of Object.keys(stored)) {
+    const part = { stored: stored[name], seen: seen[name] };
+    if (!isObject(part.stored) || isAlike(part.stored, part.seen)) continue;
+    if (Array.isArray(stored) && hasFields(part.seen)) found.set(fingerprint(part.seen), part);
+    convertedElements(part, found);
+  }
+  return found;
+}
+
+const isElement = (path: Path): boolean => typeof path.at(-1) === 'number';
+
 const keyOf = (element: unknown): unknown => (isObject(element) ? fingerprint(element) : element);
 
 /** For each element of `after`, the index of the one in `before` that it equals or most resembles, or -1. */
-function originsOf(before: readonly unknown[], after: readonly unknown[]): number[] {
+function originsOf(stored: readonly unknown[], before: readonly unknown[], after: readonly unknown[]): number[] {
   const origins = Array.from(after, (element, i) => (i < before.length && isAlike(before[i], element) ? i : -1));
   const free = new Set([...before.keys()].filter((i) => origins[i] !== i));
   const match = (find: (element: unknown) => number | undefined): void => {
@@ -102,13 +152,18 @@ function originsOf(before: readonly unknown[], after: readonly unknown[]): numbe
   };
   const equals = Map.groupBy([...free].reverse(), (i) => keyOf(before[i]));
   match((element) => equals.get(keyOf(element))?.pop());
-  const owners = new Map<string, number[]>();
-  for (const i of free) for (const mark of marksOf(before[i])) getOrAdd(owners, mark, () => []).push(i);
-  match((element) => {
-    const votes = marksOf(element).flatMap((mark) => (owners.get(mark)?.length === 1 ? owners.get(mark)! : []));
-    const ranking = [...Map.groupBy(votes, (i) => i).values()].sort((a, b) => b.length - a.length);
-    return ranking[0]?.[0];
-  });
+  const matchBy = (marksAt: (i: number) => string[]): void => {
+    const owners = new Map<string, number[]>();
+    for (const i of free) for (const mark of marksAt(i)) getOrAdd(owners, mark, () => []).push(i);
+    match((element) => {
+      const votes = marksOf(element).flatMap((mark) => (owners.get(mark)?.length === 1 ? owners.get(mark)! : []));
+      const ranking = [...Map.groupBy(votes, (i) => i).values()].sort((a, b) => b.length - a.length);
+      return ranking[0]?.[0];
+    });
+  };
+  // A new element often shares a flag with an old one, but rarely a converted field.
+  matchBy((i) => [...new Set(marksOf(before[i])).difference(new Set(marksOf(stored[i])))]);
+  matchBy((i) => marksOf(before[i]));
   const rest = [...free].reverse();
   match(() => rest.pop());
   return origins;

@@ -2,7 +2,8 @@ import { orUndefined } from '../../base/util/exceptions.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
-import { Comparison, type Copy, type Edit } from './comparison.ts';
+import { type Lookalike, lookalikesIn } from './columns.ts';
+import { type CanCopy, Comparison, type Copy, type Edit } from './comparison.ts';
 import { withDefaults } from './defaults.ts';
 import { type Fields, fingerprint, isSameValue } from './fingerprint.ts';
 import {
@@ -14,6 +15,7 @@ import {
   outputWith,
   ownField,
   type Path,
+  PROBE,
   passing,
   REJECTED,
   type StoredJson,
@@ -32,6 +34,8 @@ import { formOf, hasFields, isAlike } from './likeness.ts';
 
 /** How often a rejected or altered output is repaired before the stored JSON takes its place. */
 const REPAIRS = 2;
+
+const AS_INPUT = "write the whole value as the schema's input with trySet, which copies nothing";
 
 /** The value that an update replaces. */
 export class OldValue {
@@ -58,36 +62,101 @@ export class OldValue {
   inputFor(result: unknown): unknown {
     const base = this.#base();
     if (base === undefined) return result;
-    const comparison = new Comparison(base, this.#seen, result);
-    const elements = comparison.copies.filter(({ path }) => path.some((step) => typeof step === 'number'));
-    const matched = this.#withSources(comparison);
-    const output = elements.length === 0 ? REJECTED : outputWith(this.#check, matched);
+    const lookalikes = lookalikesIn(base, this.#seen, result);
+    const inputs = new Set(
+      lookalikes.flatMap(({ path, verdict }) => (verdict === 'input' ? elementOf(path).join('\0') : [])),
+    );
+    const data = this.#withCopies(base, result, (path) => !inputs.has(path.join('\0')));
+    this.#checkLookalikes(data, lookalikes);
+    return JSON.parse(data);
+  }
+
+  /**
+   * Gives the copies in `result` their stored form in what was `written` for it, removes computed fields, and can add the
+   * unseen fields.
+   */
+  restore(result: unknown, written: StoredJson, keepsUnseen: boolean, canCopy: boolean): string {
+    const { copies, unseen, edits } = new Comparison(this.#stored, this.#seen, result, () => canCopy);
+    const root: unknown = JSON.parse(written.data);
+    const current = ({ path }: Field): unknown => path.reduce(ownField, root);
+    const isSameWith = (some: readonly Field[]): boolean => makeNoDifference(this.#check, written, some);
+    const probes = edits.filter((edit) => current(edit) !== undefined).map(({ path }) => ({ path, value: PROBE }));
+    const fields = [
+      ...copies
+        .filter(({ isConverted }) => isConverted)
+        // An element that resembles an old one might be new, so it gets only the stored forms that it needs.
+        .flatMap((copy) => (copy.isGuessed && copy.value !== undefined ? asReturned(copy) : copy))
+        .filter((field) => !isSameValue(current(field), field.value)),
+      ...passing(probes, isSameWith).map(({ path }) => ({ path, value: undefined })),
+      ...unseen.filter((field) => keepsUnseen && !field.isGuessed && current(field) === undefined),
+    ];
+    const restored = passing(fields, isSameWith);
+    const data = dataWith(written.data, restored);
+    // A stored form can lack defaults.
+    return restored.some((field) => 'seen' in field) ? withDefaults(this.#check, data, written.value).data : data;
+  }
+
+  /** The result as JSON, in which each copy has a form that reads as what the function has returned. */
+  #withCopies(base: unknown, result: unknown, canCopy: CanCopy): string {
+    const comparison = new Comparison(base, this.#seen, result, canCopy);
+    const [matched, output] = this.#readingBack(comparison);
+    const elements = comparison.copies.filter(({ path }) => isInList(path));
     const lost = output === REJECTED ? [] : lostIn(output, elements);
-    if (lost.length === 0) return JSON.parse(matched);
+    if (lost.length === 0) return matched;
     // A schema that reorders a list has stored other elements than those that were seen in their places.
-    const unmatched = orUndefined(() => this.#withSources(new Comparison(base, this.#seen, result, false)));
-    if (unmatched !== undefined && lostIn(outputWith(this.#check, unmatched), elements).length === 0)
-      return JSON.parse(unmatched);
+    const unmatched = orUndefined(() =>
+      this.#readingBack(new Comparison(base, this.#seen, result, (path) => !isInList(path))),
+    );
+    if (unmatched !== undefined && lostIn(unmatched[1], elements).length === 0) return unmatched[0];
     const converted = lost.find(({ isConverted }) => isConverted);
-    if (converted === undefined) return JSON.parse(matched);
+    if (converted === undefined) return matched;
     throw new TypeError(
       `its schema both converts and rearranges a list, so the copy of ${nameOf(converted)} would change: return the elements as the schema's input`,
     );
   }
 
-  /** Gives the copies in `result` their stored form in what was `written` for it, and can add the unseen fields. */
-  restore(result: unknown, written: StoredJson, keepsUnseen: boolean): string {
-    const { copies, unseen } = new Comparison(this.#stored, this.#seen, result);
-    const root: unknown = JSON.parse(written.data);
-    const current = ({ path }: Field): unknown => path.reduce(ownField, root);
-    const fields = [
-      ...copies.filter((copy) => copy.isConverted && !isSameValue(current(copy), copy.value)),
-      ...unseen.filter((field) => keepsUnseen && !field.isGuessed && current(field) === undefined),
-    ];
-    const restored = passing(fields, (some) => makeNoDifference(this.#check, written, some));
-    const data = dataWith(written.data, restored);
-    // A stored form can lack defaults.
-    return restored.some((field) => 'seen' in field) ? withDefaults(this.#check, data, written.value).data : data;
+  /** The input of a comparison, and its output. A stored form can mean something else in another variant of a union. */
+  #readingBack(comparison: Comparison): [data: string, output: unknown] {
+    const data = this.#withSources(comparison);
+    const copies = comparison.copies.filter(({ isConverted, value }) => isConverted && value !== undefined);
+    if (comparison.copies.length === 0) return [data, REJECTED];
+    const output = outputWith(this.#check, data);
+    const lost = lostIn(output, copies);
+    if (lost.length === 0) return [data, output];
+    const stillLost = new Set(lostIn(outputWith(this.#check, data, lost.flatMap(asReturned)), lost));
+    const changed = lost.find((copy) => stillLost.has(copy) && !isObject(copy.seen) && !isInList(copy.path));
+    if (changed !== undefined && output !== REJECTED)
+      throw new TypeError(
+        `its schema now converts ${nameOf(changed)} in another way, so its copy would change: ${AS_INPUT}`,
+      );
+    const revised = dataWith(data, lost.filter((copy) => !stillLost.has(copy)).flatMap(asReturned));
+    return [revised, outputWith(this.#check, revised)];
+  }
+
+  /** Refuses a value that can be a copy or an input, or is a copy of no particular element, if that matters. */
+  #checkLookalikes(data: string, lookalikes: readonly Lookalike[]): void {
+    if (lookalikes.length === 0) return;
+    const root: unknown = JSON.parse(data);
+    const doubts = lookalikes.filter(
+      ({ path, value, verdict }) => verdict === 'open' || (verdict === 'copy' && valueAt(root, path) === value),
+    );
+    // Another list can have another schema, which need not accept the stored form.
+    for (const column of Map.groupBy(doubts, ({ path }) => shapeOf(path)).values()) {
+      const asInput = outputWith(this.#check, data, column);
+      if (asInput === REJECTED) continue;
+      const asCopy = outputWith(
+        this.#check,
+        data,
+        column.map(({ path, stored }) => ({ path, value: stored })),
+      );
+      const copies = column.map(({ path, value }) => ({ path, seen: value }));
+      const readsBack = (output: unknown): boolean => lostIn(output, copies).length === 0;
+      const isHarmless = readsBack(asInput) && isAlike(asInput, outputWith(this.#check, data));
+      if (!isHarmless || (readsBack(asCopy) && !isAlike(asInput, asCopy)))
+        throw new TypeError(
+          `${nameOf(column[0])} equals an old output of its schema, so it can be a copy or a new input: ${AS_INPUT}`,
+        );
+    }
   }
 
   /**
@@ -113,8 +182,8 @@ export class OldValue {
     const sources = unseen.filter(({ isReplaced }) => !isReplaced);
     if (sources.length === 0) return data;
     if (edits.length === 0 && copies.some(({ value }) => value === undefined)) return dataWith(data, sources);
+    this.#checkEdits(data, sources, edits);
     if (edits.length > 0 && !copies.some(({ isConverted }) => isConverted)) return data;
-    if (edits.length > 0) this.#checkEdits(data, sources, edits);
     const without = (some: readonly Field[]): Field[] => [...new Set<Field>(sources).difference(new Set(some))];
     const lostWithout = (some: Field[]): number => {
       const output = outputWith(this.#check, data, without(some));
@@ -138,6 +207,15 @@ export class OldValue {
 
 const nameOf = ({ path }: Field): string => show(path.join('.'));
 
+const isInList = (path: Path): boolean => path.some((step) => typeof step === 'number');
+
+/** The path of the innermost element on a path. */
+const elementOf = (path: Path): Path => path.slice(0, path.findLastIndex((step) => typeof step === 'number') + 1);
+
+/** A copy as the function has returned it, if JSON can store that. */
+const asReturned = ({ path, seen }: Copy): Field[] =>
+  orUndefined(() => losslessJson(seen)) === undefined ? [] : [{ path, value: formOf(seen) }];
+
 /** The `stored` JSON with those parts of `seen` that have the same type, and that no output has altered. */
 function repaired(stored: unknown, seen: unknown, outputs: readonly unknown[]): unknown {
   const form = formOf(seen);
@@ -155,13 +233,20 @@ function repaired(stored: unknown, seen: unknown, outputs: readonly unknown[]): 
 }
 
 /** The copies that an output lacks. A schema can move the elements of a list. */
-function lostIn(output: unknown, copies: readonly Copy[]): Copy[] {
-  const found = new Map<string, Set<unknown>>();
-  const printsAt = (path: Path): Set<unknown> =>
-    getOrAdd(found, shapeOf(path), () => new Set(valuesAt(output, path).map(fingerprint)));
-  return copies.filter(
-    ({ path, seen }) => !isAlike(valueAt(output, path), seen) && !printsAt(path).has(fingerprint(seen)),
+function lostIn<Part extends Pick<Copy, 'path' | 'seen'>>(output: unknown, copies: readonly Part[]): Part[] {
+  const { moved = [], kept = [] } = Object.groupBy(copies, ({ path, seen }) =>
+    isAlike(valueAt(output, path), seen) ? 'kept' : 'moved',
   );
+  if (moved.length === 0) return [];
+  const found = new Map<string, Map<unknown, unknown[]>>();
+  const take = ({ path, seen }: Part): boolean => {
+    const values = getOrAdd(found, shapeOf(path), () =>
+      Map.groupBy(valuesAt(output, path), (part) => fingerprint(part)),
+    );
+    return (values.get(fingerprint(seen))?.splice(-1).length ?? 0) > 0;
+  };
+  for (const copy of kept) take(copy);
+  return moved.filter((copy) => !take(copy));
 }
 
 /** The values at a path, in all elements of the lists on the way. */

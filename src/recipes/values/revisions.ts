@@ -1,5 +1,6 @@
 import { messageOf, orElse, orUndefined } from '../../base/util/exceptions.ts';
 import { type Codec, checkOf, encoded, roundTrip, type Stored, text, unstorable } from './codecs.ts';
+import { FunctionResult } from './function-result.ts';
 import type { StoredJson } from './json-fields.ts';
 import { OldValue } from './old-value.ts';
 
@@ -11,7 +12,7 @@ type Data = Uint8Array | string;
 export function updated<T, Input>(
   codec: Codec<T, Input>,
   old: () => Data | null,
-  value: Input,
+  value: Input | FunctionResult<Input>,
   path: string,
 ): Stored<T> {
   return revised(codec, old, value, path, true);
@@ -25,17 +26,22 @@ export function replaced<Input>(codec: Codec<unknown, Input>, old: Data | undefi
 function revised<T, Input>(
   codec: Codec<T, Input>,
   oldData: () => Data | null,
-  value: Input,
+  result: Input | FunctionResult<Input>,
   path: string,
   keepsUnseen: boolean,
 ): Stored<T> {
+  const value = result instanceof FunctionResult ? result.value : result;
   const check = checkOf(codec);
   const data = check === undefined ? null : oldData();
   if (check === undefined || data === null) return roundTrip(codec, value, path);
   const old = orUndefined(() => OldValue.of(check, typeof data === 'string' ? data : text.decode(data)));
   if (old === undefined) return roundTrip(codec, value, path);
-  const written = roundTrip(codec, inputFor(old, value, path), path);
-  return { ...written, data: orElse(() => old.restore(value, written as StoredJson, keepsUnseen), written.data) };
+  const canCopy = !(result instanceof FunctionResult) || result.canCopy;
+  const written = roundTrip(codec, canCopy ? inputFor(old, value, path) : value, path);
+  return {
+    ...written,
+    data: orElse(() => old.restore(value, written as StoredJson, keepsUnseen, canCopy), written.data),
+  };
 }
 
 function inputFor<Input>(old: OldValue, value: Input, path: string): Input {

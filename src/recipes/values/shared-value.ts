@@ -92,7 +92,12 @@ export class SharedValue<T, Input = T> {
    */
   async update(change: (value: T) => Input | PromiseLike<Input>, options?: WriteOptions): Promise<T> {
     if (typeof change !== 'function') throw badArgument(`the change must be a function, not ${show(change)}`);
-    return submitChange(this.#source, this.#znode, repeatable(this.#znode.path, change, true), options);
+    return submitChange(
+      this.#source,
+      this.#znode,
+      this.#znode.updaterFor(change, repeatable(this.#znode.path, change, true)),
+      options,
+    );
   }
 
   /** Watches the value. Resolves after the first read; `options` apply only to that. */

@@ -7,7 +7,17 @@ import { recipePath } from '../runtime/options.ts';
 import { hasCode, retried } from '../runtime/retry.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
-import { bytesOf, type Codec, checkedCodec, decoded, encoded, encodedInitial, type Stored } from './codecs.ts';
+import {
+  bytesOf,
+  type Codec,
+  checkedCodec,
+  decoded,
+  encoded,
+  encodedInitial,
+  isCheckedJson,
+  type Stored,
+} from './codecs.ts';
+import { resultOf } from './function-result.ts';
 import { updated } from './revisions.ts';
 
 /** A value with its version. */
@@ -78,6 +88,11 @@ export class ValueZnode<T, Input = T> {
   /** Throws BAD_ARGUMENTS for a value that cannot be stored, or that readers would reject. */
   encode(value: Input): Uint8Array | string {
     return encoded(this.#codec, value, this.path);
+  }
+
+  /** The function that runs `change`, and tells `updated` whose result it returns. */
+  updaterFor<Run extends (value: T) => unknown>(change: Run, run: Run): Run {
+    return isCheckedJson(this.#codec) ? (((old) => resultOf(change, run(old))) as Run) : run;
   }
 
   /** Like `encode`, for an update of the `old` data. It has the value that readers get. */

@@ -146,7 +146,15 @@ const bump = (old) => ({ ...old, n: old.n + 1 });
 const renaming = ({ a_b, c_d, n }) => ({ aB: required(a_b), cD: c_d, n });
 const migrating = ({ v, t, ...rest }) => ({ ...rest, v: 2, t: v === 1 ? ms(t) : t });
 const sorted = (list) => list.toSorted();
+const cents = (list) => list.map((euros) => required(euros) * 100);
+const euros = (list) => list.map((amount) => amount / 100);
+const indexes = (list) => list.map((page) => page - 1);
+const pages = (list) => list.map((index) => index + 1);
+const lists = ({ todo, done }) => ({ todo: timedList(todo), done: timedList(done) });
+const variant = ({ n, t }) => ({ n, t: n === 0 ? ms(t) : t * n });
+const ranked = ({ role, n }) => ({ role: role === 'admin' ? role : 'user', n });
 const at = (t: number, n = 0, more = {}) => ({ t, n, ...more });
+const EITHER = 'can be a copy or a new input';
 const RENAMED = { a_b: 1, c_d: 2, n: 0 };
 
 const UPDATES = Object.entries({
@@ -157,21 +165,23 @@ const UPDATES = Object.entries({
     (await SharedMap.open(node, path, { codec })).transaction((tx) => tx.set('k', change(tx.get('k')))),
 });
 
-describe.each(UPDATES)('%s', (name, update) => {
-  async function storedAfter(parse, old, change) {
-    const path = pathOf();
-    await node.session.set(`${path}/k`, JSON.stringify(old));
-    await update(schemaOf(parse), path, change, old);
-    return stored(`${path}/k`);
-  }
+const storing = (update) => async (parse, old, change) => {
+  const path = pathOf();
+  await node.session.set(`${path}/k`, JSON.stringify(old));
+  await update(schemaOf(parse), path, change, old);
+  return stored(`${path}/k`);
+};
 
-  const invalid = ({ list, text, pin, n }) => ({
-    list: new Set(list),
-    text: new RegExp(required(text, 'string')),
-    pin: new Sealed(required(pin)),
-    n,
-  });
-  const INVALID = { list: [1], text: 'a+', pin: 7, n: 0 };
+const invalid = ({ list, text, pin, n }) => ({
+  list: new Set(list),
+  text: new RegExp(required(text, 'string')),
+  pin: new Sealed(required(pin)),
+  n,
+});
+const INVALID = { list: [1], text: 'a+', pin: 7, n: 0 };
+
+describe.each(UPDATES)('%s', (_, update) => {
+  const storedAfter = storing(update);
 
   test.each([
     ['a field', timed, at(30), bump, at(30, 1)],
@@ -188,9 +198,46 @@ describe.each(UPDATES)('%s', (name, update) => {
     ['a renamed field beside an omitted one', renaming, RENAMED, ({ cD: _, ...old }) => old, { a_b: 1, n: 0 }],
     ['elements', timedList, [at(1), at(2)], (list) => [at(3), list[1]], [at(3), at(2)]],
     ['changed elements', timedList, [at(1), at(2), at(3)], (list) => list.slice(1).map(bump), [at(2, 1), at(3, 1)]],
+    ['a changed element behind a new one', timedList, [at(1)], ([one]) => [at(5), bump(one)], [at(5), at(1, 1)]],
+    ['an element behind one with its input', timedList, [at(1)], (list) => [at(1, 1), ...list], [at(1, 1), at(1)]],
+    ['a duplicated element', timedList, [at(1), at(2)], (list) => [...list, list[0]], [at(1), at(2), at(1)]],
+    [
+      'an element in another list',
+      lists,
+      { todo: [at(1), at(2)], done: [] },
+      ({ todo }) => ({ done: [todo.shift()], todo }),
+      { todo: [at(2)], done: [at(1)] },
+    ],
+    ['outputs that were inputs too', indexes, [1, 2, 3], (list) => [...list, 9], [1, 2, 3, 9]],
+    [
+      'an element whose output was the input of another',
+      timedList,
+      [at(1, 1), at(1000, 2)],
+      (list) => list.slice(0, 1),
+      [at(1, 1)],
+    ],
+    [
+      'a field of all elements that only swaps its values',
+      (list) => list.map(({ t, n }) => ({ t: -t, n })),
+      [at(1), at(-1)],
+      (list) => list.map(bump),
+      [at(1, 1), at(-1, 1)],
+    ],
+    [
+      'a list beside one with a new element of the same value',
+      ({ ts, ids }) => ({ ts: ts.map(ms), ids }),
+      { ts: [1], ids: [] },
+      (old) => ({ ...old, ids: [1000] }),
+      { ts: [1], ids: [1000] },
+    ],
+    ['a value that a default parameter gets', timed, at(30), (old = at(0)) => ({ ...old, n: 1 }), at(30, 1)],
   ])('keeps the stored form of %s', async (_, parse, old, change, expected) => {
     expect(await storedAfter(parse, old, change)).toEqual(expected);
   });
+});
+
+describe.each(UPDATES)('%s', (_, update) => {
+  const storedAfter = storing(update);
 
   test.each([
     ['a converted field', timed, at(30), (old) => ({ ...old, t: 31 }), at(31)],
@@ -204,15 +251,56 @@ describe.each(UPDATES)('%s', (name, update) => {
       { v: 2, t: 5, u: 2 },
     ],
     ['a sorted list', sorted, [3, 1, 2], (list) => list.slice(1), [2, 3]],
+    ['a list whose inputs were outputs too', cents, [1, 100], (list) => [...euros(list), 5], [1, 100, 5]],
+    ['a list that overlaps its outputs', indexes, [1, 2, 3], (list) => [...pages(list), 9], [1, 2, 3, 9]],
+    ['a shortened list that overlaps them', indexes, [1, 2, 3, 4], (list) => pages(list).slice(1), [2, 3, 4]],
+    [
+      'elements whose inputs were outputs too',
+      timedList,
+      [at(1), at(1000)],
+      (list) => list.map(({ t }) => at(t / 1000, 1)),
+      [at(1, 1), at(1000, 1)],
+    ],
+    ['a variant that does not convert a field', variant, at(1), bump, at(1000, 1)],
+    ['the source of a computed field', ({ n }) => ({ n, m: n }), { n: 0 }, ({ n }) => ({ n: n + 1, m: 1 }), { n: 1 }],
+    [
+      'an element that resembles an old one',
+      (list) => list.map(({ t, ...rest }) => ({ ...ranked(rest), t: ms(t) })),
+      [at(1, 0, { role: 'owner' })],
+      ([{ n }]) => [at(2, n + 1, { role: 'user' })],
+      [at(2, 1, { role: 'user' })],
+    ],
   ])('takes the change of %s as input', async (_, parse, old, change, expected) => {
     expect(await storedAfter(parse, old, change)).toEqual(expected);
   });
+});
+
+describe.each(UPDATES)('%s', (name, update) => {
+  const storedAfter = storing(update);
 
   test.each([
     ['a field under its new name', renaming, RENAMED, (old) => ({ ...old, cD: 5 }), 'its schema computes "cD"'],
     ['another instance', invalid, INVALID, (old) => ({ ...old, pin: new Sealed(8) }), 'Sealed'],
     ['a sorted list that is converted', (list) => sorted(list.map(ms)), [3, 1, 2], (l) => l.slice(1), 'rearranges'],
     ['a filtered one', (list) => list.map(ms).filter(Boolean), [0, 1, 2], (list) => list.slice(1), 'rearranges'],
+    [
+      'the only renamed field under its new name',
+      ({ a_b, n }) => ({ aB: a_b, n }),
+      { a_b: 1, n: 0 },
+      (old) => ({ ...old, aB: 5 }),
+      'its schema computes "aB"',
+    ],
+    ['a copy that another variant converts', variant, at(1), (old) => ({ ...old, n: 2 }), '"t" in another way'],
+    ['an element that was an input and an output', cents, [1, 100], (list) => euros(list).slice(1), EITHER],
+    ['an old output among old inputs', cents, [1, 2], (list) => [100, ...euros(list)], EITHER],
+    ['a duplicated number', cents, [1, 2], (list) => [...list, list[0]], EITHER],
+    [
+      'a changed element in another list',
+      lists,
+      { todo: [at(1)], done: [] },
+      ({ todo }) => ({ todo: [], done: todo.map(bump) }),
+      `"done.0.t" equals an old output`,
+    ],
     ['a cycle', timed, at(1), (old) => Object.assign(old, { n: old }), 'refers to itself'],
   ])('refuses %s', async (_, parse, old, change, reason) => {
     const refusal = { code: 'BAD_ARGUMENTS', outcome: 'not-done', message: expect.stringContaining(reason) };
@@ -225,6 +313,15 @@ describe.each(UPDATES)('%s', (name, update) => {
     expect(await storedAfter(timed, at(30, 0, { isAdmin: false }), change)).toEqual(at(30, 1, newer));
     const list = [at(1, 0, { x: 1 }), at(2, 0, { x: 2 })];
     expect(await storedAfter(timedList, list, ([, last]) => [at(3, 0, JUNK), last])).toEqual([at(3), list[1]]);
+  });
+});
+
+describe.each(UPDATES.filter(([name]) => name !== 'tx.set'))('%s', (_, update) => {
+  test.each([
+    ['no parameter', timed, at(1, 0, { x: 1 }), () => at(1000), at(1000, 0, { x: 1 })],
+    ['an unused one', ranked, { role: 'owner', n: 0 }, (_old) => ({ role: 'user', n: 0 }), { role: 'user', n: 0 }],
+  ])('takes the result of a function with %s as input', async (_, parse, old, change, expected) => {
+    expect(await storing(update)(parse, old, change)).toEqual(expected);
   });
 });
 
@@ -243,4 +340,22 @@ test('a transaction keeps the stored form of a value that it moves, or has read 
     tx.set('b', bump(map.get('b')));
   });
   expect(stored(`${map.path}/b`)).toEqual(at(30, 1));
+});
+
+test('an async function without a parameter returns input', async () => {
+  const value = new SharedValue(node.session, pathOf(), { codec: schemaOf(timed), initial: at(1) });
+  expect(await value.update(async () => at(1000))).toEqual(at(1_000_000));
+});
+
+test('a function without a parameter can copy what it reads from its map', async () => {
+  const map = await SharedMap.open(node, pathOf(), { codec: schemaOf(timed) });
+  await map.set('a', at(30));
+  expect(await map.update('a', () => bump(map.get('a')))).toEqual(at(30_000, 1));
+});
+
+test('a transaction that has only tested a key writes input', async () => {
+  const map = await SharedMap.open(node, pathOf(), { codec: schemaOf(timed) });
+  await map.set('a', at(1));
+  await map.transaction((tx) => tx.has('a') && tx.versionOf('a') && tx.set('a', at(1000)));
+  expect(stored(`${map.path}/a`)).toEqual(at(1000));
 });
