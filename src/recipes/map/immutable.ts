@@ -94,27 +94,37 @@ export const readable = <T>(stored: T | Binary<T>): T => (stored instanceof Bina
 /** A copy of parsed JSON that is not frozen. This is several times as fast as parsing it again. */
 export function thawed<T>(value: T, depth = 0): T {
   if (typeof value !== 'object' || value === null || depth > MAX_JSON_DEPTH) return value;
-  if (Array.isArray(value)) return value.map((element) => thawed(element, depth + 1)) as T;
+  if (Array.isArray(value)) {
+    // `map` is slow on a frozen array.
+    const elements = new Array(value.length);
+    for (let i = 0; i < elements.length; i++) elements[i] = thawed(value[i], depth + 1);
+    return elements as T;
+  }
   const copy = { ...value };
   for (const name in copy) if (typeof copy[name] === 'object') copy[name] = thawed(copy[name], depth + 1);
   return copy;
 }
 
-/** Whether a {@link thawed} copy still has the content of its original. */
+/** Whether a {@link thawed} copy still has the content of its original. It allocates nothing. */
 export function isUnchanged(copy: unknown, original: unknown): boolean {
-  if (copy === original) return true;
-  if (typeof copy !== 'object' || typeof original !== 'object' || copy === null || original === null) return false;
+  if (typeof copy !== 'object' || typeof original !== 'object' || copy === null || original === null)
+    return copy === original;
   if (Array.isArray(original)) {
     if (!Array.isArray(copy) || copy.length !== original.length) return false;
-    for (let i = 0; i < original.length; i++) if (!isUnchanged(copy[i], original[i])) return false;
+    for (let i = 0; i < original.length; i++)
+      if (copy[i] !== original[i] && !isUnchanged(copy[i], original[i])) return false;
     return true;
   }
   let fields = 0;
   for (const name in original) {
-    if (!isUnchanged(copy[name as never], original[name as never])) return false;
+    const now = copy[name as never];
+    const before = original[name as never];
+    if (now !== before && !isUnchanged(now, before)) return false;
     fields++;
   }
-  return fields === Object.keys(copy).length && (fields > 0 || Object.getPrototypeOf(copy) === Object.prototype);
+  if (fields === 0 && Object.getPrototypeOf(copy) !== Object.prototype) return false;
+  for (const _ in copy) fields--;
+  return fields === 0;
 }
 
 /** Returns a function that copies `value` if it contains binary data. The copy shares all other parts. */
