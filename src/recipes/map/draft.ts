@@ -222,12 +222,17 @@ export class Draft<T, Input> {
     this.#use(key).hasObsoleteExpiry = true;
   }
 
-  /** What the write of a key replaces, which counts as a read. To delete a missing key replaces nothing. */
+  /** What the write of a key replaces, which counts as a read. */
   lastWriteOf(key: string): LastWrite | undefined {
     this.#noteRead(key);
     this.#read(key);
-    const { stamp, put } = this.#use(key);
-    return stamp ?? (put ? this.parts.contents.deletions.lastOf(key) : undefined);
+    return this.#use(key).stamp ?? this.parts.contents.deletions.lastOf(key);
+  }
+
+  /** Whether the running call has deleted a key that it has found missing, which changes nothing. */
+  deletesMissing(key: string): boolean {
+    const { put, earlierPut, isLive } = this.#use(key);
+    return put === null && (earlierPut === undefined ? !isLive : earlierPut === null);
   }
 
   isWritten(key: string): boolean {

@@ -30,9 +30,7 @@ export class LateJudge {
       const result = write.body(attempt);
       // A completion is a fence: it shows that the call is a healthy job's, whatever its async context is.
       call.isDisowned = call.late !== undefined && attempt.hasCompleted;
-      if (call.late !== undefined && !attempt.hasCompleted)
-        for (const path of footprint.written) this.#judge(call, path);
-      write.written = footprint.written.slice();
+      write.written = footprint.written.filter((path) => this.#isWritten(call, path));
       return result;
     }, footprint);
   }
@@ -41,14 +39,20 @@ export class LateJudge {
     for (const path of call.write.written!) this.#writers.set(path, call);
   }
 
-  /** A key that is judged counts as read, so the transaction fails if it is written meanwhile. */
-  #judge(call: Call, path: string): void {
-    const { drafts, session } = this.#attempt;
+  /**
+   * Whether the call has changed the znode at `path`. Throws if it must not. A key that is judged counts as read, so the
+   * transaction fails if it is written meanwhile.
+   */
+  #isWritten(call: Call, path: string): boolean {
+    const { drafts, session, hasCompleted } = this.#attempt;
     for (const [{ layout }, draft] of drafts) {
       const key = layout.entryAt(path);
       if (key === undefined || layout.entryOf(key) !== path) continue;
+      if (draft.deletesMissing(key)) return false;
+      if (call.late === undefined || hasCompleted) return true;
       const found = { path, last: draft.lastWriteOf(key), earlier: this.#writers.get(path) };
       judge(call, session, found, call.write.addition !== undefined);
     }
+    return true;
   }
 }

@@ -462,6 +462,14 @@ describe('a late write', () => {
 });
 
 describe('a late write of a map', () => {
+  it('is not refused behind the deletion of a missing key, which writes nothing', async () => {
+    const status = await statusAt(node());
+    const { enter } = await lostJob();
+    const calls = [() => status.delete('order'), () => status.set('order', 'late')];
+    const both = Promise.all([status.update('order', () => undefined), status.delete('order'), ...calls.map(enter)]);
+    expect([await run(outcomeOf(both)), status.get('order')]).toEqual(['applied', 'late']);
+  });
+
   it('does not take a write for its own that has shared its turn', async () => {
     const status = await statusAt(node());
     const { enter, inWork } = await lostJob();

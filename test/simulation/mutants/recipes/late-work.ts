@@ -79,8 +79,8 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: "a successor's write between the two is overwritten",
     plan: 'recipes',
     file: 'src/recipes/map/draft.ts',
-    find: 'this.#read(key);\n    const { stamp, put }',
-    replace: 'const { stamp, put }',
+    find: 'this.#read(key);\n    return this.#use(key).stamp',
+    replace: 'return this.#use(key).stamp',
     seeds: 60,
   },
   {

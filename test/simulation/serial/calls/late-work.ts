@@ -137,6 +137,7 @@ export async function lateWork(caller: Caller): Promise<void> {
   let loss = stage.mix.endsSessions ? recordLoss() : undefined;
   const id = (await sessionOf(caller)).id;
   const closing = loss && stage.endings.closing(instance, id, 600).then(() => stage.endings.since(instance, Infinity));
+  /** An instance can give a session up, and start the work in the next, before the leader has closed it. */
   let isStarted = false;
   // The successor writes while the instance of the work can still be paused.
   const succession = closing?.then(async (isEnding) => {
@@ -147,7 +148,7 @@ export async function lateWork(caller: Caller): Promise<void> {
     await write(other, targetsOf(other, key)[kind], undefined, false);
   });
   await chance.pick([asJob, underLock])(caller, async (lose) => {
-    isStarted = true;
+    isStarted = 'current' in instance.session && instance.session.current?.id.equals(id) === true;
     await (closing ?? caller.pause());
     if (closing) await stage.endings.over(instance);
     else loss = recordLoss();
