@@ -21,11 +21,12 @@ import { warnOfException, warnOfUnheard } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { Occurrence } from './attempt.ts';
 import { ClockPoll } from './clock-poll.ts';
+import { checkDialect } from './dialects.ts';
 import { nextDue, Pacer } from './pacer.ts';
 import { electionPath, type LogReading, RunLog } from './run-log.ts';
 import { Runner, type RunnerHost } from './runner.ts';
 import { MAX_KEPT, MAX_LABEL, recordsOf, runOf, type ScheduledRun } from './runs.ts';
-import { storedTimetable, timetableOf, warnOfBothDays } from './timetable.ts';
+import { storedTimetable, timetableOf } from './timetable.ts';
 
 /** Options of a {@link Schedule} with a fixed interval. */
 export interface ScheduleOptions {
@@ -112,7 +113,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     super(listenerErrorsOf(source));
     const checked = checkOptions(USAGE, options, path);
     const { label, keep = 20, clock = clockOf(source) } = checked;
-    if ('cron' in checked) warnOfBothDays(checked.cron, source);
+    if ('cron' in checked) checkDialect(checked.cron, source);
     const timeout = checkedTimeout(checked.timeout, path);
     if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
       throw badArgument(`keep must be an integer from 1 to ${MAX_KEPT}, not ${show(keep)}`, path);

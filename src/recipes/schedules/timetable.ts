@@ -2,7 +2,6 @@ import { Cron } from 'croner';
 import { orElse } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { warn } from '../runtime/warnings.ts';
 import { parseRecord } from '../values/records.ts';
 
 /** The times at which a job is due, in ms since the Unix epoch. */
@@ -91,17 +90,4 @@ function checkedZone(timeZone: string): string {
   } catch {
     throw badArgument(`timeZone must be an IANA name such as "Europe/Berlin", not ${show(timeZone)}`);
   }
-}
-
-/** In cron a day needs to match only one of the two day fields. In node-cron it must match both. */
-export function warnOfBothDays(expression: string, source: object): void {
-  const fields = String(expression).trim().split(/\s+/);
-  const [ofMonth, , ofWeek] = fields.slice(-3);
-  if (fields.length < 5 || ofWeek.startsWith('+') || [ofMonth, ofWeek].some((field) => /^[*?]$/.test(field))) return;
-  const both = [...fields.slice(0, -1), `+${ofWeek}`].join(' ');
-  warn(
-    source,
-    `cron ${expression}`,
-    `the cron expression "${expression}" is due on days that match either its day of the month or its day of the week. For days that match both, as in node-cron, write "${both}"`,
-  );
 }
