@@ -1,6 +1,6 @@
 import { MultiError, type MultiOperation, type Session, ZabError } from '../../index.ts';
+import type { Change } from './differences.ts';
 import { batchesOf, operationsOf } from './operations.ts';
-import type { Change } from './plan.ts';
 import { causeText } from './report.ts';
 import { firstAcl, type WorkingAcl } from './working-acls.ts';
 
@@ -20,7 +20,7 @@ export async function applyChanges(
   working: ReadonlyMap<string, WorkingAcl>,
   { signal, onProgress }: ApplyOptions,
 ): Promise<void> {
-  const total = changes.reduce((sum, change) => sum + operationCount(change), working.size);
+  const total = changes.reduce((sum, change) => sum + operationCount(change, working), working.size);
   let done = 0;
   const step = async (count: number, send: () => Promise<unknown>): Promise<void> => {
     if (signal.aborted) throw new ZabError('ABORTED', 'interrupted');
@@ -35,8 +35,7 @@ export async function applyChanges(
       const acl = firstAcl(change.to, working);
       await step(1, () => session.setAcl(change.path, acl, { version: change.from.stat.aversion }));
     }
-    for (const batch of batchesOf(operationsOf(changes, working)))
-      await step(batch.length, () => commit(session, batch));
+    for (const batch of batchesOf(changes, working)) await step(batch.length, () => commit(session, batch));
     for (const pending = [...working]; pending.length > 0;) {
       const batch = pending.splice(-IN_FLIGHT);
       await step(batch.length, () => Promise.all(batch.map(([path, { after }]) => session.setAcl(path, after))));
@@ -46,9 +45,9 @@ export async function applyChanges(
   }
 }
 
-function operationCount(change: Change): number {
+function operationCount(change: Change, working: ReadonlyMap<string, WorkingAcl>): number {
   if (change.type === 'sequence') return 2 * (change.to - change.from);
-  return change.type === 'skip' ? 0 : 1;
+  return change.type === 'acl' ? 1 : operationsOf(change, working).length;
 }
 
 /** A znode of the maximum size does not fit into a multi. */

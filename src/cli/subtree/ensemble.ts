@@ -13,6 +13,14 @@ const IN_FLIGHT = 250;
 /** The servers decide how large a znode can be. This only bounds the memory of one message. */
 const MAX_MESSAGE_BYTES = 1 << 28;
 
+/** Calls `read` for each item, with a bounded number of requests in flight. */
+export async function inBatches<T, R>(items: readonly T[], read: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (let from = 0; from < items.length; from += IN_FLIGHT)
+    results.push(...(await Promise.all(items.slice(from, from + IN_FLIGHT).map(read))));
+  return results;
+}
+
 export interface WalkOptions {
   /** Whether to read a child of a znode that was read, and then its children. */
   readonly includes: (path: string) => boolean;

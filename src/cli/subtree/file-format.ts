@@ -3,11 +3,13 @@ import { suggestion } from '../../base/util/closest.ts';
 import { JsonLimitError, type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
 import { PERMISSION_LETTERS, permissionsText } from '../../client/session/audit-entry.ts';
 import { type Acl, formatZxid } from '../../index.ts';
+import { MAX_ATTEMPTS } from '../../recipes/runtime/attempts.ts';
 import { BUILT_IN_SCHEMES, isValidId } from '../../tree/acl.ts';
 import { PLAIN_RULES } from '../../tree/acl-schemes.ts';
 import { pathProblem } from '../../tree/paths.ts';
 import { MAX_TTL } from '../../tree/store/row.ts';
-import { isWithin, MODES, type Mode, parentPath, type Subtree, sortedByPath, type Znode } from './subtree.ts';
+import { inImportOrder } from './recipe-units.ts';
+import { isWithin, MODES, type Mode, parentPath, type Subtree, type Znode } from './subtree.ts';
 
 /* The JSON form of a subtree (docs/internals/protocol/exports.md#file-format). */
 
@@ -15,21 +17,22 @@ const FORMAT = 'zab-ensemble subtree';
 const VERSION = 1;
 
 /** The lines of the file. Each znode has its own, so that line-based tools can search and compare exports. */
-export function* subtreeLines({ path, zxid, znodes }: Subtree): Generator<string> {
-  const head = JSON.stringify({ format: FORMAT, version: VERSION, path, zxid: zxid && formatZxid(zxid) });
+export function* subtreeLines({ path, zxid, partOf, znodes }: Subtree): Generator<string> {
+  const head = JSON.stringify({ format: FORMAT, version: VERSION, path, zxid: zxid && formatZxid(zxid), partOf });
   yield `${head.slice(0, -1)},"znodes":[`;
   for (const [i, znode] of znodes.entries())
     yield JSON.stringify(znodeJson(znode)) + (i + 1 < znodes.length ? ',' : '');
   yield ']}';
 }
 
-export const znodeJson = ({ path, data, acl, mode, ttl, nextSequence }: Znode): Record<string, unknown> => ({
+export const znodeJson = ({ path, data, acl, mode, ttl, nextSequence, attempts }: Znode): Record<string, unknown> => ({
   path,
   data: data && dataJson(Buffer.from(data.buffer, data.byteOffset, data.length)),
   acl: acl?.map(({ scheme, id, perms }) => ({ scheme, id, perms: permissionsText(perms) })),
   mode: mode === 'persistent' ? undefined : mode,
   ttl,
   nextSequence,
+  attempts,
 });
 
 const dataJson = (bytes: Buffer): unknown => (isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString('base64') });
@@ -43,7 +46,7 @@ export function parseSubtree(text: string): Subtree {
   const json = parseJson(text) as { readonly format?: unknown; readonly version?: unknown } | null;
   if (json?.format !== FORMAT) throw new Error(`it is not an export: "format" must be "${FORMAT}"`);
   if (json.version !== VERSION) throw new Error(`"version" must be ${VERSION}; a later release might read this file`);
-  const fields = fieldsOf(json, 'the file', ['format', 'version', 'path', 'zxid', 'znodes']);
+  const fields = fieldsOf(json, 'the file', ['format', 'version', 'path', 'zxid', 'partOf', 'znodes']);
   const path = readPath(fields.path);
   if (!Array.isArray(fields.znodes) || fields.znodes.length === 0)
     throw new Error('"znodes" must be a list that is not empty');
@@ -55,8 +58,9 @@ export function parseSubtree(text: string): Subtree {
       throw new Error(`znode ${i + 1}${where}: ${(error as Error).message}`);
     }
   });
-  checkShape(path, sortedByPath(znodes));
-  return { path, znodes };
+  const sorted = inImportOrder(znodes);
+  checkShape(path, sorted);
+  return { path, partOf: fields.partOf === undefined ? undefined : readPath(fields.partOf), znodes: sorted };
 }
 
 /**
@@ -113,14 +117,15 @@ function fieldsOf(value: unknown, what: string, keys: readonly string[]): Readon
 }
 
 function readZnode(value: unknown): Znode {
-  const fields = fieldsOf(value, 'it', ['path', 'data', 'acl', 'mode', 'ttl', 'nextSequence']);
-  const { path, data = null, acl, mode, ttl, nextSequence } = fields;
+  const fields = fieldsOf(value, 'it', ['path', 'data', 'acl', 'mode', 'ttl', 'nextSequence', 'attempts']);
+  const { path, data = null, acl, mode, ttl, nextSequence, attempts } = fields;
   return {
     path: readPath(path),
     data: readData(data),
     acl: acl === undefined ? undefined : readAcl(acl),
     ...readMode({ mode, ttl }),
     nextSequence: nextSequence === undefined ? undefined : readInteger('nextSequence', nextSequence, 0, 0x7fffffff),
+    attempts: attempts === undefined ? undefined : readInteger('attempts', attempts, 0, MAX_ATTEMPTS),
   };
 }
 

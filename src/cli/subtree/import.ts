@@ -1,8 +1,9 @@
 import { ZabError } from '../../index.ts';
 import type { Output } from '../output.ts';
 import { applyChanges } from './apply.ts';
+import { type Change, isConflict } from './differences.ts';
 import type { Ensemble } from './ensemble.ts';
-import { type Change, isConflict, planChanges } from './plan.ts';
+import { planChanges } from './plan.ts';
 import { rehearse } from './rehearsal.ts';
 import { causeText, changeJson, changeText, skipNotes, summaryOf, summaryText } from './report.ts';
 import { counted, type Subtree } from './subtree.ts';
@@ -48,6 +49,11 @@ async function prepare(
   { isDryRun, onConflict, deletes, sequenceLimit }: ImportOptions,
   output: Output,
 ): Promise<{ changes: readonly Change[]; working: ReadonlyMap<string, WorkingAcl> }> {
+  const { partOf } = subtree;
+  if (partOf !== undefined) {
+    const problem = `these znodes would lose the deadlines, ids or errors that the recipe at ${partOf} has for them`;
+    throw new ZabError('BAD_ARGUMENTS', `${problem}: use all of ${partOf}, or remove "partOf" from an export`);
+  }
   const onProgress = (count: number): void => output.progress(`compared ${counted(count)}`);
   const changes = await planChanges(subtree, target, { keepsExisting: onConflict === 'keep', deletes, onProgress });
   if (isDryRun) await printChanges(changes, output);

@@ -1,6 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { type MultiOperation, OPEN_ACL } from '../../index.ts';
-import type { Change } from './plan.ts';
+import { refund } from '../../recipes/queues/attempt-count.ts';
+import { createAndDelete } from '../../recipes/runtime/znodes/own-znode.ts';
+import type { Change } from './differences.ts';
+import { roleOf } from './recipe-units.ts';
 import { childPath } from './subtree.ts';
 import { firstAcl, type WorkingAcl } from './working-acls.ts';
 
@@ -8,55 +11,78 @@ import { firstAcl, type WorkingAcl } from './working-acls.ts';
 const BATCH_OPERATIONS = 1000;
 export const BATCH_BYTES: number = 256 * 1024;
 
-/** The operations that make the changes, except those of ACLs, which cannot be part of a multi. */
-export function* operationsOf(
+/** Operations that must share a transaction. */
+interface Step {
+  readonly operations: MultiOperation[];
+  readonly startsTransaction?: boolean;
+}
+
+/** The transactions that make the changes, except those of ACLs, which cannot be part of a multi. */
+export function* batchesOf(
   changes: readonly Change[],
   working: ReadonlyMap<string, WorkingAcl>,
-): Generator<MultiOperation> {
-  for (const change of changes) {
-    const { type, path } = change;
-    if (type === 'create') {
-      const { data, mode, ttl } = change.to;
-      yield { type, path, data, acl: firstAcl(change.to, working), mode, ttl };
-    } else if (type === 'data')
-      yield { type: 'setData', path, data: change.to.data, version: change.from.stat.version };
-    else if (type === 'delete') yield { type, path, version: change.from.stat.version };
-    else if (type === 'sequence') yield* advanceSequence(path, change.to - change.from);
-  }
-}
-
-/** Only the creation of a child advances the counter. No client ever reads this one, because a batch is atomic. */
-function* advanceSequence(parent: string, steps: number): Generator<MultiOperation> {
-  const path = childPath(parent, `import-${randomUUID().slice(0, 8)}`);
-  for (let step = 0; step < steps; step++) {
-    yield { type: 'create', path, data: null, acl: OPEN_ACL };
-    yield { type: 'delete', path };
-  }
-}
-
-/** Groups operations into transactions. A large operation is alone in its batch. */
-export function* batchesOf(operations: Iterable<MultiOperation>): Generator<MultiOperation[]> {
+): Generator<MultiOperation[]> {
   let batch: MultiOperation[] = [];
   let bytes = 0;
-  for (const operation of operations) {
-    const size = sizeOf(operation);
-    const isFull = batch.length >= BATCH_OPERATIONS || bytes + size > BATCH_BYTES;
-    const completesPair = operation.type === 'delete' && batch.at(-1)?.path === operation.path;
-    if (isFull && batch.length > 0 && !completesPair) {
+  for (const { operations, startsTransaction } of stepsOf(changes, working)) {
+    const size = totalSizeOf(operations);
+    // A step that exceeds the limits is alone in its batch.
+    const isFull = batch.length + operations.length > BATCH_OPERATIONS || bytes + size > BATCH_BYTES;
+    if ((isFull || startsTransaction) && batch.length > 0) {
       yield batch;
       [batch, bytes] = [[], 0];
     }
-    batch.push(operation);
+    batch.push(...operations);
     bytes += size;
   }
   if (batch.length > 0) yield batch;
 }
+
+function* stepsOf(changes: readonly Change[], working: ReadonlyMap<string, WorkingAcl>): Generator<Step> {
+  let step: Step = { operations: [] };
+  for (const change of changes) {
+    if (change.transaction !== 'same') {
+      yield step;
+      step = { operations: [], startsTransaction: change.transaction === 'later' };
+    }
+    if (change.type === 'sequence') yield* advanceSequence(change.path, change.to - change.from);
+    else step.operations.push(...operationsOf(change, working));
+  }
+  yield step;
+}
+
+/** The operations of a change of data or existence. Each write of a queue's element counts as an attempt. */
+export function operationsOf(change: Change, working: ReadonlyMap<string, WorkingAcl>): MultiOperation[] {
+  const { type, path } = change;
+  if (type === 'delete') return [{ type, path, version: change.from.stat.version }];
+  if (type === 'data') {
+    const write: MultiOperation = { type: 'setData', path, data: change.to.data, version: change.from.stat.version };
+    return roleOf(change.to)?.kind === 'element' ? [write, ...refund(path)] : [write];
+  }
+  if (type !== 'create') return [];
+  const { data, mode, ttl, attempts = 0 } = change.to;
+  return Array.from({ length: attempts + 1 }, (_, version): MultiOperation => {
+    const written = { path, data: version === attempts ? data : null };
+    return version > 0
+      ? { type: 'setData', ...written }
+      : { type, ...written, acl: firstAcl(change.to, working), mode, ttl };
+  });
+}
+
+/** Only the creation of a child advances the counter. No client ever reads this one, because a step is atomic. */
+function* advanceSequence(parent: string, steps: number): Generator<Step> {
+  const path = childPath(parent, `import-${randomUUID().slice(0, 8)}`);
+  for (let step = 0; step < steps; step++) yield { operations: createAndDelete(path) };
+}
+
+export const totalSizeOf = (operations: readonly MultiOperation[]): number =>
+  operations.reduce((sum, operation) => sum + sizeOf(operation), 0);
 
 /** The bytes that an operation takes in a multi request, with room for a TTL. */
 export function sizeOf(operation: MultiOperation): number {
   let size = 17 + Buffer.byteLength(operation.path);
   if ('data' in operation) size += 4 + (operation.data?.length ?? 0);
   if (operation.type !== 'create') return size;
-  for (const { scheme, id } of operation.acl ?? []) size += 12 + Buffer.byteLength(scheme + id);
+  for (const { scheme, id } of operation.acl ?? OPEN_ACL) size += 12 + Buffer.byteLength(scheme + id);
   return size + 12;
 }

@@ -1,10 +1,16 @@
-import { type Acl, ZabError } from '../../index.ts';
-import { hideDigests } from '../../tree/acl.ts';
+import { MAP_INTERNALS, QUEUE } from '../../base/model/recipe-names.ts';
+import { Perms, ZabError } from '../../index.ts';
+import { entryOf } from '../../recipes/queues/layout.ts';
+import { split } from '../../recipes/runtime/znodes/own-znode.ts';
+import { worldPerms } from '../../tree/acl.ts';
+import { Comparison } from './comparison.ts';
+import type { Change } from './differences.ts';
 import type { Ensemble } from './ensemble.ts';
+import { lineOf, membersOf, roleOf, type Unit, unitsIn } from './recipe-units.ts';
 import {
   ancestorsOf,
-  isUnfinished,
-  modeOfCopy,
+  byPath,
+  childPath,
   parentPath,
   type StoredZnode,
   type Subtree,
@@ -13,25 +19,6 @@ import {
   sortedByPath,
   type Znode,
 } from './subtree.ts';
-
-/** One difference between a subtree and the target. */
-export type Change = { readonly path: string } & (
-  | { readonly type: 'create'; readonly to: Znode }
-  | { readonly type: 'data' | 'acl'; readonly from: StoredZnode; readonly to: Znode }
-  | { readonly type: 'sequence'; readonly from: number; readonly to: number }
-  | { readonly type: 'delete'; readonly from: StoredZnode }
-  | { readonly type: 'skip'; readonly reason: SkipReason }
-);
-
-/**
- * Why a difference remains: an ephemeral znode belongs to a session, the mode of a znode cannot change, and the user
- * can ask to keep what exists. That can be another znode which has received the same sequence number.
- */
-export type SkipReason = 'ephemeral' | 'mode' | 'data' | 'acl' | 'number';
-
-/** Whether a change would replace something that the target has. */
-export const isConflict = (change: Change): boolean =>
-  change.type === 'data' || (change.type === 'acl' && !isUnfinished(change.from));
 
 export interface PlanOptions {
   readonly keepsExisting: boolean;
@@ -45,60 +32,86 @@ export interface PlanOptions {
  * deleted last.
  */
 export async function planChanges(subtree: Subtree, target: Ensemble, options: PlanOptions): Promise<Change[]> {
+  const { keepsExisting, deletes, onProgress } = options;
   const system = subtree.znodes.find(({ path }) => target.isSystemPath(path));
   if (system !== undefined)
     throw new ZabError('BAD_ARGUMENTS', `cannot write ${system.path}: ${SYSTEM_PATH} is maintained by the servers`);
   if (!(await target.exists('/'))) throw new ZabError('NO_NODE', 'the chroot of the target does not exist');
-  const wanted = new Set(subtree.znodes.map(({ path }) => path));
-  const includes = (path: string): boolean => options.deletes || wanted.has(path);
-  const found = await target.walk(subtree.path, { includes, onProgress: options.onProgress });
-  const existing = new Map(found.map((znode) => [znode.path, znode]));
+  const wanted = byPath(subtree.znodes);
+  const units = unitsIn(wanted);
+  const includes = deletes ? () => true : relevance(wanted, units);
+  const found = await target.walk(subtree.path, { includes, onProgress });
+  const comparison = new Comparison(wanted, found, { keepsExisting, hidesModes: target.hidesModes });
   const needsParents = found.length === 0 && subtree.znodes[0].mode !== 'ephemeral';
   const changes = [
-    ...(needsParents ? await missingParents(subtree.path, target) : []),
-    ...subtree.znodes.flatMap((znode) => compare(existing.get(znode.path), znode, options, target.hidesModes)),
+    ...(needsParents ? await missingParents(subtree.znodes[0], target) : []),
+    ...inArrivalOrder(changesOf(wanted, units, comparison)),
   ];
+  const deleted = new Set(changes.filter(({ type }) => type === 'delete').map(({ path }) => path));
   return [
     ...changes,
-    ...sequenceChanges(subtree, existing, changes),
-    ...deletions(found.filter(({ path }) => !wanted.has(path))),
+    ...sequenceChanges(subtree, comparison.stored, changes),
+    ...deletions(found.filter(({ path }) => deletes && !wanted.has(path) && !deleted.has(path))),
   ];
 }
 
-async function missingParents(root: string, target: Ensemble): Promise<Change[]> {
+/** Whether a znode of the target is needed to compare the wanted ones. An id can lead to any element of its queue. */
+function relevance(wanted: ReadonlyMap<string, Znode>, units: ReadonlyMap<string, Unit>): (path: string) => boolean {
+  const queues = new Set(units.values().flatMap(({ isKey, recipe }) => (isKey ? [] : [recipe])));
+  const directories = [QUEUE.entries, QUEUE.delayed, QUEUE.deadLetters, QUEUE.marks];
+  const inQueues = new Set(queues.values().flatMap((queue) => directories.map((name) => childPath(queue, name))));
+  return (path) =>
+    wanted.has(path) ||
+    split(path)[1] === MAP_INTERNALS ||
+    wanted.has(roleOf({ path, data: null, mode: 'persistent' })?.head ?? path) ||
+    [path, ...ancestorsOf(path)].some((one) => inQueues.has(one));
+}
+
+/** Units come after the other znodes, so that the worker which starts on the first job finds its queue complete. */
+function changesOf(wanted: ReadonlyMap<string, Znode>, units: ReadonlyMap<string, Unit>, of: Comparison): Change[] {
+  const unitAt = new Map(units.values().flatMap((unit) => membersOf(unit).map(({ path }) => [path, unit] as const)));
   const changes: Change[] = [];
-  for (const path of ancestorsOf(root)) {
+  const pending = new Set(wanted.keys());
+  const add = (path: string): void => {
+    if (!pending.has(path)) return;
+    const unit = unitAt.get(path);
+    const members = unit === undefined ? [wanted.get(path)!] : membersOf(unit);
+    for (const member of members) pending.delete(member.path);
+    for (const member of members) add(parentPath(member.path));
+    changes.push(...(unit === undefined ? of.ofZnode(members[0]) : of.ofUnit(unit)));
+  };
+  for (const path of wanted.keys()) if (!unitAt.has(path)) add(path);
+  for (const path of wanted.keys()) if (units.has(path)) add(path);
+  for (const path of wanted.keys()) add(path);
+  return changes;
+}
+
+/** The elements of a line that one transaction creates are ordered by their numbers, so a lower one needs the next. */
+function inArrivalOrder(changes: Change[]): Change[] {
+  const lastNumbers = new Map<string, number>();
+  let first = 0;
+  for (const [i, { type, path, transaction }] of changes.entries()) {
+    if (transaction !== 'same') first = i;
+    const line = type === 'create' ? lineOf(path) : undefined;
+    if (line === undefined) continue;
+    const { sequence } = entryOf(split(path)[1])!;
+    if (sequence < (lastNumbers.get(line) ?? sequence)) changes[first] = { ...changes[first], transaction: 'later' };
+    lastNumbers.set(line, sequence);
+  }
+  return changes;
+}
+
+/** Whoever can write to a parent can replace its child, so only an open root gets open parents. */
+async function missingParents(root: Znode, target: Ensemble): Promise<Change[]> {
+  const changes: Change[] = [];
+  for (const path of ancestorsOf(root.path)) {
     if (await target.exists(path)) break;
     changes.unshift({ type: 'create', path, to: { path, data: null, mode: 'persistent' } });
   }
-  return changes;
-}
-
-function compare(from: StoredZnode | undefined, to: Znode, options: PlanOptions, hidesModes: boolean): Change[] {
-  const { path } = to;
-  if (to.mode === 'ephemeral' || from?.mode === 'ephemeral') return [{ type: 'skip', path, reason: 'ephemeral' }];
-  if (from === undefined) return [{ type: 'create', path, to }];
-  const changes: Change[] = [];
-  if (!isSameAcl(from.acl ?? [], to.acl)) changes.push({ type: 'acl', path, from, to });
-  if (!isSameData(from.data, to.data)) changes.push({ type: 'data', path, from, to });
-  if (options.keepsExisting && changes.some(isConflict)) {
-    const differsInAcl = changes.some((change) => change.type === 'acl' && isConflict(change));
-    const reason = /\d{10}$/.test(path) ? 'number' : differsInAcl ? 'acl' : 'data';
-    return [...changes.filter((change) => !isConflict(change)), { type: 'skip', path, reason }];
-  }
-  if (!hidesModes && ((from.mode !== to.mode && modeOfCopy(from) !== to.mode) || from.ttl !== to.ttl))
-    changes.push({ type: 'skip', path, reason: 'mode' });
-  return changes;
-}
-
-const isSameData = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
-  a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
-
-/** Neither order nor duplicates matter. Hashes that the server hides from this session cannot be compared. */
-function isSameAcl(shown: readonly Acl[], wanted: readonly Acl[] | undefined): boolean {
-  const keyOf = (acl: readonly Acl[]): string =>
-    [...new Set(acl.map(({ perms, scheme, id }) => JSON.stringify([perms, scheme, id])))].sort().join();
-  return wanted === undefined || keyOf(shown) === keyOf(wanted) || keyOf(shown) === keyOf(hideDigests(wanted));
+  if (changes.length === 0 || root.acl === undefined || worldPerms(root.acl) === Perms.ALL) return changes;
+  const missing = changes.map(({ path }) => path).join(' and ');
+  const problem = `${root.path} is protected, and an open parent would let any client replace it`;
+  throw new ZabError('NO_NODE', `${problem}: create or import ${missing} first, with an ACL`, 'not-done', root.path);
 }
 
 /** Without these, the next sequential child would sort before the imported ones, or have the name of one. */

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { MultiError, type MultiOperation, type Session, ZabError } from '../../index.ts';
 import { hasCode } from '../has-code.ts';
-import { BATCH_BYTES, batchesOf, operationsOf, sizeOf } from './operations.ts';
-import type { Change } from './plan.ts';
+import type { Change } from './differences.ts';
+import { BATCH_BYTES, batchesOf, sizeOf, totalSizeOf } from './operations.ts';
 import { ancestorsOf } from './subtree.ts';
 import { firstAcl, type WorkingAcl } from './working-acls.ts';
 
@@ -34,7 +34,7 @@ export async function rehearse(
   const shortened = changes.map((change) => (change.type === 'sequence' ? { ...change, to: change.from + 1 } : change));
   const created = new Map<string, Creation>();
   let count = 0;
-  for (const batch of batchesOf(operationsOf(shortened, working))) {
+  for (const batch of batchesOf(shortened, working)) {
     for (const operation of batch) if (operation.type === 'create') created.set(operation.path, operation);
     await rehearseBatch(session, batch, created);
     count += batch.length;
@@ -49,17 +49,18 @@ async function rehearseBatch(
 ): Promise<void> {
   const failing: MultiOperation = { type: 'check', path: `/${randomUUID()}` };
   const parents = missingAncestors(batch, created);
-  if (parents.reduce((sum, parent) => sum + sizeOf(parent), 0) > MAX_ANCESTOR_KIB * 1024) {
+  if (totalSizeOf(parents) > MAX_ANCESTOR_KIB * 1024) {
     const problem = `the paths and ACLs of a znode's ${parents.length} new ancestors exceed ${MAX_ANCESTOR_KIB} KiB`;
     throw new ZabError('BAD_ARGUMENTS', `the subtree is too deep: ${problem}. Import its upper levels first`);
   }
-  const isLarge = sizeOf(batch[0]) > BATCH_BYTES;
-  const operations = [...parents, ...(isLarge ? [shrunk(batch[0], [...parents, failing])] : batch), failing];
+  const large = batch.find((operation) => sizeOf(operation) > BATCH_BYTES);
+  const added = [...parents, failing];
+  const operations = [...parents, ...batch.map((one) => (one === large ? shrunk(one, added) : one)), failing];
   try {
     await session.multi(operations);
   } catch (error) {
     // A server either refuses a request that is too large or closes the connection.
-    if (isLarge && hasCode(error, 'BAD_ARGUMENTS', 'CONNECTION_LOSS')) throw tooLarge(batch[0], error as ZabError);
+    if (large && hasCode(error, 'BAD_ARGUMENTS', 'CONNECTION_LOSS')) throw tooLarge(large, error as ZabError);
     if (!(error instanceof MultiError)) throw error;
     const at = error.results.findIndex((result) => result !== null);
     if (operations[at] === failing) return;
@@ -90,8 +91,7 @@ function missingAncestors(batch: readonly MultiOperation[], created: ReadonlyMap
 function shrunk(operation: MultiOperation, others: readonly MultiOperation[]): MultiOperation {
   if (!('data' in operation) || !(operation.data instanceof Uint8Array)) return operation;
   const framing = 18;
-  const excess = others.reduce((sum, other) => sum + sizeOf(other), framing);
-  return { ...operation, data: operation.data.subarray(excess) };
+  return { ...operation, data: operation.data.subarray(framing + totalSizeOf(others)) };
 }
 
 function tooLarge(operation: MultiOperation, { code }: ZabError): ZabError {

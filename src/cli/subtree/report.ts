@@ -1,8 +1,8 @@
 import { OPEN_ACL, type ZabError } from '../../index.ts';
 import { isOpenList } from '../../tree/acl.ts';
 import { aclText, dataText } from '../files/text.ts';
+import { type Change, isSameData, type SkipReason } from './differences.ts';
 import { znodeJson } from './file-format.ts';
-import type { Change, SkipReason } from './plan.ts';
 import { counted, type Znode } from './subtree.ts';
 
 /* The differences between a subtree and a target, for people and as JSON. */
@@ -17,6 +17,7 @@ const SKIPS: Readonly<Record<SkipReason, string>> = {
   data: 'keeps its other data',
   acl: 'keeps its other ACL and its data, so check that it is protected',
   number: 'another znode has its sequence number, so it is NOT restored; import to another path to get both',
+  id: 'the target has a job with its id, or keeps that id',
 };
 
 export function changeText(change: Change): string {
@@ -25,6 +26,7 @@ export function changeText(change: Change): string {
     case 'create':
       return `+ ${path} ${creationText(change.to)}`;
     case 'data':
+      if (isSameData(change.from.data, change.to.data)) return `~ ${path} is written again with the rest of its key`;
       return `~ ${path} data ${differenceText(dataText(change.from.data), dataText(change.to.data))}`;
     case 'acl':
       return `~ ${path} acl ${aclText(change.from.acl ?? [])} -> ${aclText(change.to.acl ?? [])}`;

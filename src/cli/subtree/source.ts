@@ -1,15 +1,18 @@
 import { existsSync } from 'node:fs';
 import { type ConnectOptions, compareZxid, formatZxid, Long, openAt, ZabError } from '../../index.ts';
+import { ignoring } from '../../recipes/runtime/retry.ts';
 import { findDirectories } from '../files/directories.ts';
 import { progressOn } from '../files/text.ts';
 import { unconfirmedState } from '../files/unconfirmed.ts';
 import type { Output } from '../output.ts';
 import { UsageError } from '../parse-options.ts';
 import { findDeletions } from './deletion.ts';
-import { Ensemble } from './ensemble.ts';
+import { Ensemble, inBatches } from './ensemble.ts';
+import { type StatsOf, subtreeOf } from './exported.ts';
 import { hasHiddenDigest, readMode } from './file-format.ts';
 import { type MomentOptions, pastMoment } from './past-moment.ts';
-import { counted, isWithin, type StoredZnode, type Subtree, SYSTEM_PATH, subtreeOf, withoutAcls } from './subtree.ts';
+import { counted, isWithin, type StoredZnode, type Subtree, SYSTEM_PATH, withoutAcls } from './subtree.ts';
+import { withWholeKeys } from './whole-keys.ts';
 
 /** Where to read a subtree, as the command line gives it. */
 export interface Source extends MomentOptions {
@@ -43,9 +46,11 @@ async function readEnsemble(ensemble: Ensemble, { path, ignoresAcls }: Source, o
   if (ensemble.isSystemPath(path)) throw systemPathError();
   // Any reply carries the server's last zxid. A denied read is reported by the walk.
   await ensemble.exists(path);
-  const zxid = ensemble.session.lastZxid;
+  const { session } = ensemble;
+  const zxid = session.lastZxid;
   const onProgress = (count: number): void => output.progress(`read ${counted(count)}`);
-  const znodes = await ensemble.walk(path, { includes: () => true, onProgress });
+  const walked = await ensemble.walk(path, { includes: () => true, onProgress });
+  const znodes = session.lastZxid.equals(zxid) ? walked : await withWholeKeys(session, walked);
   if (znodes.length === 0) throw new ZabError('NO_NODE', `${path} does not exist`);
   const hidden = ignoresAcls ? undefined : znodes.find(({ acl = [] }) => hasHiddenDigest(acl));
   if (hidden !== undefined) {
@@ -65,7 +70,8 @@ async function readEnsemble(ensemble: Ensemble, { path, ignoresAcls }: Source, o
         'Read a data directory to get the state of one moment',
     );
   }
-  return subtreeOf(path, zxid, znodes);
+  const statsOf: StatsOf = (paths) => inBatches(paths, (one) => session.exists(one).catch(ignoring('NO_AUTH')));
+  return subtreeOf(path, zxid, znodes, statsOf);
 }
 
 async function readFiles(source: Source, output: Output): Promise<Subtree> {
@@ -86,5 +92,5 @@ async function readFiles(source: Source, output: Output): Promise<Subtree> {
   }
   const advice = moment === undefined ? '. If it was deleted, pass --before deletion' : '';
   if (znodes.length === 0) throw new ZabError('NO_NODE', `${root} does not exist as of ${last}${advice}`);
-  return subtreeOf(root, tree.lastZxid, znodes);
+  return subtreeOf(root, tree.lastZxid, znodes, async (paths) => paths.map((path) => tree.exists(path)));
 }

@@ -17,6 +17,8 @@ export interface Znode extends Mode {
   readonly acl?: readonly Acl[];
   /** The number that its next sequential child gets. Set only if it has such children. */
   readonly nextSequence?: number;
+  /** The attempts that the version of a queue's element counts. */
+  readonly attempts?: number;
 }
 
 /** A znode in a tree. */
@@ -28,7 +30,9 @@ export interface Subtree {
   readonly path: string;
   /** The last transaction of the tree that it was read from. */
   readonly zxid?: Long;
-  /** Sorted by path, so parents precede their children. */
+  /** The map or the queue above `path` that has deadlines, ids or failures of these znodes. */
+  readonly partOf?: string;
+  /** Parents precede their children, and the elements of an ordering key are in the order of their arrival. */
   readonly znodes: readonly Znode[];
 }
 
@@ -59,30 +63,17 @@ export function ancestorsOf(path: string): string[] {
 export const sortedByPath = <T extends { readonly path: string }>(list: T[]): T[] =>
   list.sort((a, b) => (a.path < b.path ? -1 : 1));
 
+export const byPath = <Z extends Znode>(znodes: readonly Z[]): Map<string, Z> =>
+  new Map(znodes.map((znode) => [znode.path, znode]));
+
+export const textOf = (data: Uint8Array | null): string => Buffer.from(data ?? []).toString();
+
 /** The number that the next sequential child gets. It counts creations, while `cversion` counts deletions too. */
 export const sequenceCounter = ({ cversion, numChildren }: Stat): number => ((cversion + numChildren) >>> 0) / 2;
 
 /** A container that was given data or an ACL stays, but a copy that is created with them would be deleted. */
 export const modeOfCopy = ({ mode, data, stat }: StoredZnode): Mode['mode'] =>
   mode === 'container' && (stat.aversion !== 0 || (stat.version !== 0 && data !== null)) ? 'persistent' : mode;
-
-/** Builds the subtree at `path` from its znodes in any order. */
-export function subtreeOf(path: string, zxid: Long, stored: StoredZnode[]): Subtree {
-  const lowestNumbers = new Map<string, number>();
-  for (const znode of stored) {
-    const [digits] = /\d{10}$/.exec(znode.path) ?? [];
-    if (digits === undefined || znode.mode === 'ephemeral') continue;
-    const parent = parentPath(znode.path);
-    lowestNumbers.set(parent, Math.min(Number(digits), lowestNumbers.get(parent) ?? Number.POSITIVE_INFINITY));
-  }
-  const znodes = sortedByPath(stored).map((one): Znode => {
-    const { stat, ...znode } = { ...one, mode: modeOfCopy(one) };
-    const nextSequence = sequenceCounter(stat);
-    // A greater number, such as a timestamp, was not assigned by the server.
-    return (lowestNumbers.get(znode.path) ?? nextSequence) < nextSequence ? { ...znode, nextSequence } : znode;
-  });
-  return { path, zxid, znodes };
-}
 
 /** The znodes of `subtree`, with `path` as their root. */
 export function movedTo(path: string, subtree: Subtree): Subtree {

@@ -1,7 +1,7 @@
 import { type Acl, type Id, OPEN_ACL, Perms } from '../../index.ts';
 import { checkAcl, worldPerms } from '../../tree/acl.ts';
+import type { Change } from './differences.ts';
 import type { Ensemble } from './ensemble.ts';
-import type { Change } from './plan.ts';
 import { parentPath, UNFINISHED_MARK, type Znode } from './subtree.ts';
 
 /** The ACL that a znode has during an import, and the one that it must have afterwards. */
@@ -44,10 +44,11 @@ export const firstAcl = ({ path, acl = OPEN_ACL }: Znode, working: ReadonlyMap<s
 function neededPermissions(changes: readonly Change[]): Map<string, number> {
   const needs = new Map<string, number>();
   const need = (path: string, perms: number): unknown => needs.set(path, (needs.get(path) ?? 0) | perms);
-  for (const { type, path } of changes) {
+  for (const change of changes) {
+    const { type, path } = change;
+    if (type === 'data' || (type === 'create' && change.to.attempts)) need(path, Perms.WRITE);
     if (type === 'create') need(parentPath(path), Perms.CREATE);
     else if (type === 'delete') need(parentPath(path), Perms.DELETE);
-    else if (type === 'data') need(path, Perms.WRITE);
     else if (type === 'sequence') need(path, Perms.CREATE | Perms.DELETE);
   }
   return needs;

@@ -218,13 +218,19 @@ export class Claim implements Holder {
   }
 
   /** Moves the element to the dead letters with a record of its failure. Resolves to its new name. */
-  async deadLetter(failure: Failure, signal?: AbortSignal): Promise<string> {
-    const name = deadLetterName(this.entry, this.token.toString(), this.#position);
+  async deadLetter(
+    failure: Failure,
+    signal?: AbortSignal,
+    name: string = deadLetterName(this.entry, this.token.toString(), this.#position),
+  ): Promise<string> {
     try {
       await this.#move(() => [...this.#deadLetterAs(name), failureRecord(this.context.parents, name, failure)], signal);
     } catch (error) {
+      // A dead letter that was imported from another ensemble can have the same zxid in its name.
+      if (hasCode(error, 'NODE_EXISTS')) return this.deadLetter(failure, signal, `${name}0`);
       const lacksRoom = isTooLarge(error) || hasCode(error, 'QUOTA_EXCEEDED');
-      if (lacksRoom && failure.stack !== undefined) return this.deadLetter({ ...failure, stack: undefined }, signal);
+      if (lacksRoom && failure.stack !== undefined)
+        return this.deadLetter({ ...failure, stack: undefined }, signal, name);
       // Without room for the record the element must still move, or it would stop every worker that takes it.
       if (!hasCode(error, 'QUOTA_EXCEEDED')) throw error;
       await this.#move(() => this.#deadLetterAs(name), signal);

@@ -63,7 +63,7 @@ export async function readDeadLetter(
     ...namesOf(entry.name, { callerId: ownLink(link, znode.stat.czxid)?.id, orderingKey }),
     data,
     ...(failure ?? { attempts: 0, error: undefined }),
-    time: new Date(znode.stat.ctime),
+    time: new Date(failure?.time ?? znode.stat.ctime),
   };
 }
 

@@ -19,6 +19,8 @@ export interface Failure {
   readonly error: string | undefined;
   /** The start of that error's stack. */
   readonly stack?: string;
+  /** When the element became a dead letter. Only an imported record has it, because the element's ctime tells otherwise. */
+  readonly time?: number;
 }
 
 /** Longer messages are truncated. */
@@ -50,9 +52,9 @@ export async function readFailure(
 
 /** Undefined if the record is corrupt. */
 export function parseFailure(record: string): Failure | undefined {
-  const { attempts, error, stack } = fieldsIn(record);
+  const { attempts, error, stack, time } = fieldsIn(record);
   if (typeof attempts !== 'number' || !(error === undefined || typeof error === 'string')) return undefined;
-  return typeof stack === 'string' ? { attempts, error, stack } : { attempts, error };
+  return { attempts, error, ...(typeof stack === 'string' && { stack }), ...(typeof time === 'number' && { time }) };
 }
 
 /** Deletes a record in the background. If that fails, {@link sweepFailures} finds it. */

@@ -137,9 +137,16 @@ export async function inspectId(
 async function linkOf(context: QueueContext, id: string, signal?: AbortSignal): Promise<Link | undefined> {
   const index = await read(context, indexPath(context.parents, id), signal);
   if (index === undefined) return undefined;
-  const { tag, keep } = fieldsIn(index.text());
+  const { tag } = fieldsIn(index.text());
   const element = typeof tag === 'string' ? taggedElement(context.parents, tag) : undefined;
-  return { id, keep: typeof keep === 'number' ? keep : 0, element, index: index.stat };
+  return { id, keep: keepIn(index.text(), index.stat.ctime), element, index: index.stat };
+}
+
+/** How long after its creation an index keeps its id, in ms. One that was imported has the time at which that ends. */
+export function keepIn(index: string, ctime: number): number {
+  const { keep, until } = fieldsIn(index);
+  if (typeof until === 'number') return Math.max(0, until - ctime);
+  return typeof keep === 'number' ? keep : 0;
 }
 
 export const read = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<ZnodeData | undefined> =>

@@ -44,6 +44,7 @@ export function letterOf(name: string, parents: QueueParents, reader: Reader): E
   return {
     ...element,
     attempts: failure?.attempts ?? null,
+    since: failure?.time ?? element.since,
     error: failure?.error?.slice(0, MAX_TEXT) ?? null,
     stack: failure?.stack?.slice(0, MAX_TEXT),
   };

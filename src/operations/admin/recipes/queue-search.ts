@@ -1,4 +1,4 @@
-import { indexPath, taggedElement } from '../../../recipes/queues/ids.ts';
+import { indexPath, keepIn, taggedElement } from '../../../recipes/queues/ids.ts';
 import { entryOf, type QueueParents } from '../../../recipes/queues/layout.ts';
 import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { fieldsIn } from '../../../recipes/values/records.ts';
@@ -22,7 +22,7 @@ function matchOfId(id: string, parents: QueueParents, reader: Reader): Match | u
   const at = indexPath(parents, id);
   const index = reader.isListed(at) ? reader.data(at) : undefined;
   if (index === undefined) return undefined;
-  const { tag, keep } = fieldsIn(index.text());
+  const { tag } = fieldsIn(index.text());
   const path = typeof tag === 'string' ? taggedElement(parents, tag) : undefined;
   if (path !== undefined) {
     // An element that is hidden must not pass for a completed one.
@@ -30,7 +30,8 @@ function matchOfId(id: string, parents: QueueParents, reader: Reader): Match | u
     // A stale link can name a later element.
     if (reader.stat(path)?.czxid.equals(index.stat.mzxid)) return matchAt(path, parents, reader);
   }
-  const keptUntil = typeof keep === 'number' && keep > 0 ? index.stat.ctime + keep : 0;
+  const keep = keepIn(index.text(), index.stat.ctime);
+  const keptUntil = keep > 0 ? index.stat.ctime + keep : 0;
   return reader.now < keptUntil ? { state: 'completed', element: null, keptUntil } : undefined;
 }
 
