@@ -67,7 +67,14 @@ describe('the keys of a map', () => {
     const expiries = entries
       .slice(1)
       .map(({ path }) => ({ path: path.replace('/n', '/.map/expires-n'), data: `+${HOUR}` }));
-    const file = fileWith(exportOf('/durations', [...entries, { path: '/durations/.map' }, ...expiries]));
+    const file = fileWith(
+      exportOf('/durations', [
+        ...entries,
+        { path: '/durations/.map' },
+        { path: '/durations/.map/deletions-0' },
+        ...expiries,
+      ]),
+    );
     await run('import', file, address);
     expect(new Set(Object.values(await keysOf(session, '/durations')).map(([, hours]) => hours))).toEqual(new Set([1]));
     expect((await run('import', file, address)).stdout).toContain(UNCHANGED);
@@ -102,7 +109,9 @@ describe('the jobs of a queue', () => {
     await run('import', file, address, '/ids2');
     const copy = queueAt(session, '/ids2');
     const put = (id: string) => copy.put('again', { id });
-    expect([await put('brief'), await put('new'), await put('long')]).toEqual([true, true, false]);
+    // These would get the names of the completed jobs if the numbers started again.
+    expect(await Promise.all([...'abcdefgh'].map(put))).not.toContain(false);
+    expect([await put('brief'), await put('long')]).toEqual([true, false]);
   });
 
   it('keep the order of their arrival, not of their numbers', async () => {
