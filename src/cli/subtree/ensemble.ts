@@ -1,5 +1,14 @@
 import { parseConnectString } from '../../client/remote/address.ts';
-import { type ConnectOptions, digestId, type Id, type Session, ZabError } from '../../index.ts';
+import {
+  type ConnectOptions,
+  digestId,
+  type Id,
+  type ReadOperation,
+  type ReadResult,
+  type Session,
+  ZabError,
+} from '../../index.ts';
+import { ignoring } from '../../recipes/runtime/retry.ts';
 import { MODE_PATH } from '../../tree/create-mode.ts';
 import { inner } from '../../tree/paths.ts';
 import { openSession } from '../connection/open.ts';
@@ -84,7 +93,7 @@ export class Ensemble {
     for (let next = 0; next < paths.length;) {
       const batch = paths.slice(next, next + IN_FLIGHT);
       next += batch.length;
-      for (const found of await Promise.all(batch.map((path) => this.#read(path)))) {
+      for (const found of await Promise.all(batch.map((path) => this.#readWithChildren(path)))) {
         if (found === undefined) continue;
         znodes.push(found.znode);
         for (const name of found.children) {
@@ -97,7 +106,27 @@ export class Ensemble {
     return znodes;
   }
 
-  async #read(path: string): Promise<{ znode: StoredZnode; children: readonly string[] } | undefined> {
+  /** Performs reads on one state of the tree. The result for a missing znode is undefined. */
+  async readTogether(operations: readonly ReadOperation[]): Promise<(ReadResult | undefined)[]> {
+    return (await this.session.multiRead(operations)).map((result) => {
+      if (result.type !== 'error') return result;
+      if (!hasCode(result.error, 'NO_NODE')) throw result.error;
+      return undefined;
+    });
+  }
+
+  async #readWithChildren(path: string): Promise<{ znode: StoredZnode; children: readonly string[] } | undefined> {
+    const znode = await this.read(path);
+    if (znode === undefined || znode.stat.numChildren === 0) return znode && { znode, children: [] };
+    const listing = await this.session.getChildren(path).catch(ignoring('NO_NODE'));
+    if (listing === undefined) return undefined;
+    // The sequence counter must be past the children that were created between the two reads.
+    const { cversion, numChildren, pzxid } = listing.stat;
+    return { znode: { ...znode, stat: { ...znode.stat, cversion, numChildren, pzxid } }, children: listing.children };
+  }
+
+  /** Undefined if the znode does not exist. */
+  async read(path: string): Promise<StoredZnode | undefined> {
     const { session } = this;
     try {
       const [told, { acl }, { data, stat }] = await Promise.all([
@@ -105,11 +134,10 @@ export class Ensemble {
         session.getAcl(path),
         session.getData(path),
       ]);
-      const children = stat.numChildren === 0 ? [] : (await session.getChildren(path)).children;
       const isEphemeral = !stat.ephemeralOwner.isZero();
       if (told === undefined && !isEphemeral) this.hidesModes = true;
       const mode: Mode = isEphemeral ? { mode: 'ephemeral' } : (told ?? { mode: 'persistent' });
-      return { znode: { path, data, acl, ...mode, stat }, children };
+      return { path, data, acl, ...mode, stat };
     } catch (error) {
       if (hasCode(error, 'NO_NODE')) return undefined;
       if (!hasCode(error, 'NO_AUTH')) throw error;

@@ -128,6 +128,28 @@ describe('the jobs of a queue', () => {
   });
 });
 
+it('copies every job once, with its id and its error, while workers move them', async () => {
+  const queue = queueAt(node.session, '/moving');
+  const ids = Array.from({ length: 1000 }, (_, n) => `${n}`);
+  await Promise.all(ids.map((id) => queue.put(id, { id })));
+  const stopping = new AbortController();
+  const working = queue.work((job) => (job.value.endsWith('7') ? job.setAside('bad') : job.release({ delay: 1000 })), {
+    signal: stopping.signal,
+    concurrency: 4,
+  });
+  const copied = await run('copy', address, '/moving', '/moved');
+  stopping.abort();
+  await working;
+  expect(copied).toMatchObject({ code: 0, stderr: expect.stringContaining('changed while the subtree was read') });
+  const copy = queueAt(node.session, '/moved');
+  const letters = await Array.fromAsync(copy.deadLetters());
+  expect(letters.filter(({ error }) => error !== 'bad')).toEqual([]);
+  const { entries, delayed } = await copy.counts();
+  expect(entries + delayed + letters.length).toBe(ids.length);
+  expect(await Promise.all(ids.map((id) => copy.put('again', { id })))).not.toContain(true);
+  await copy.putAll(ids);
+});
+
 describe('jobs that meet those of the target', () => {
   async function movedSinceExport(path: string) {
     const queue = queueAt(session, path);
