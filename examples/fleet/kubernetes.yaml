@@ -108,13 +108,18 @@ spec:
             preStop: # requests still arrive until every proxy has learnt that the pod terminates
               exec: { command: [sleep, "5"] }
           startupProbe: # the service listens a moment after its node is ready, and can wait long for a quorum
-            tcpSocket: { port: 8080 }
+            tcpSocket: { port: http }
             periodSeconds: 1
             failureThreshold: 86400
-          readinessProbe: # no liveness probe on this path: restarting an instance does not bring a quorum back
+          readinessProbe:
             httpGet: { path: /readyz, port: 7000 }
             periodSeconds: 2
             failureThreshold: 3 # outlasts an election, during which no instance is ready
+          livenessProbe: # restarts an instance whose application hangs, but not one that lacks a quorum
+            httpGet: { path: /livez, port: 7000 }
+            periodSeconds: 10
+            timeoutSeconds: 10 # a busy application answers late
+            failureThreshold: 6
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: backups, mountPath: /backups }

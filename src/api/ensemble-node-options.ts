@@ -84,7 +84,8 @@ export interface ThreadOptions {
   readonly module?: string | { readonly href: string } | undefined;
   /**
    * If the application's event loop is blocked for this many ms, the replica stops keeping its sessions alive, and
-   * `/livez` fails. Each session then expires after its own timeout, which releases its locks. `Infinity` sets no limit.
+   * `/readyz` and `/livez` fail. Each session then expires after its own timeout, which releases its locks. `Infinity`
+   * sets no limit.
    *
    * @default 60000
    */

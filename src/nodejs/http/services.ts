@@ -41,9 +41,8 @@ const probeRoute = (path: string, isLiveness: boolean): Route => ({
   policy: anyone,
   isCrossSite: true,
   answer: ({ host }) => {
-    const readiness = host.node.readiness();
-    const state = isLiveness && host.isHung() ? 'application hung' : readiness.state;
-    const passes = isLiveness ? state !== 'application hung' : readiness.isReady;
+    const state = host.isHung() ? 'application hung' : host.node.readiness().state;
+    const passes = isLiveness ? state !== 'application hung' : state === 'serving';
     return { status: passes ? 200 : 503, body: `${state}: server ${host.node.id}, ${host.node.role}\n` };
   },
 });

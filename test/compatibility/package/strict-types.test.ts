@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { compilerHosts } from '../../support/compiler-host.ts';
-import { blocksOf } from '../../system/manual/project.ts';
+import { blocksOf } from '../../system/manual/blocks.ts';
 import { root } from './project.ts';
 
 /*

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { blocksOf } from '../../system/manual/project.ts';
+import { blocksOf } from '../../system/manual/blocks.ts';
 
 export const TUTORIAL_PAGES = ['first-server', 'three-instances', 'service', 'test', 'production'];
 

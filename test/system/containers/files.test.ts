@@ -3,6 +3,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { PORTS_PER_INSTANCE } from '../../../src/server/membership/instance-address.ts';
 import { resolveFleet } from '../../../src/server/options/fleet.ts';
 import { readText } from '../../repo/files.ts';
+import { blocksOf } from '../manual/blocks.ts';
 
 /* The files of examples/fleet agree with each other and with the library. compose.test.ts runs them. */
 
@@ -115,6 +116,37 @@ describe('the pod', () => {
     const ports = [http, metrics, ...Array.from({ length: PORTS_PER_INSTANCE }, (_, i) => defaultPort + i)];
     expect(container.ports).toMatchObject(ports.map((containerPort) => ({ containerPort })));
     expect(container.ports).toContainEqual({ name: 'metrics', containerPort: metrics });
-    expect([container.startupProbe.tcpSocket.port, container.readinessProbe.httpGet.port]).toEqual([http, metrics]);
+    expect(container.ports).toContainEqual({ name: container.startupProbe.tcpSocket.port, containerPort: http });
+    expect([container.readinessProbe.httpGet.port, container.livenessProbe.httpGet.port]).toEqual([metrics, metrics]);
+  });
+});
+
+describe('the files have what the manual advises:', () => {
+  const advised = (page: string) => blocksOf(`docs/operations/${page}.md`, 'yaml');
+
+  test('all three probes', () => {
+    const { startupProbe, readinessProbe, livenessProbe } = container;
+    expect(parse(advised('monitoring')[0])).toStrictEqual({ startupProbe, readinessProbe, livenessProbe });
+  });
+
+  test('the delay of the signal', () => {
+    expect(parse(advised('shutdown')[0])).toEqual(container.lifecycle);
+  });
+
+  test('the settings of the Service and the StatefulSet', () => {
+    const [, ...parts] = advised('deployment')[0].split(/^# in the /m);
+    expect(parts).toHaveLength(2);
+    for (const part of parts) {
+      const [kind, ...settings] = part.split('\n');
+      expect(objects.find((object) => object.kind === kind).spec).toMatchObject(parse(settings.join('\n')));
+    }
+  });
+
+  test('the services of Compose', () => {
+    const block = advised('deployment')[1].replaceAll('shop', 'flags');
+    const shown = parse(`x-instance: &instance {}\n${block}`, { merge: true }).services;
+    expect(Object.keys(shown)).toHaveLength(3);
+    for (const [name, { hostname, volumes }] of Object.entries<{ hostname: string; volumes: string[] }>(shown))
+      expect(services[name]).toMatchObject({ hostname, volumes: expect.arrayContaining(volumes) });
   });
 });

@@ -4,7 +4,8 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { eventually, passes } from '../../support/waiting.ts';
-import { blocksOf, HAS_TOOLS, Project, type Terminal } from './project.ts';
+import { blocksOf } from './blocks.ts';
+import { HAS_TOOLS, Project, type Terminal } from './project.ts';
 import { Runner } from './runner.ts';
 
 /* The programs and commands of the README and of Getting started do what their pages say. */

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { seedCount, some } from '../../support/thorough.ts';
-import { blocksOf, HAS_TOOLS, Project } from './project.ts';
+import { blocksOf } from './blocks.ts';
+import { HAS_TOOLS, Project } from './project.ts';
 import { Runner } from './runner.ts';
 
 const PAGE = 'docs/guides/own-service.md';

@@ -6,6 +6,7 @@ import { freePortRanges } from '../../../examples/support/ports.ts';
 import { RunningChild } from '../../support/children.ts';
 import { has } from '../../support/prerequisites.ts';
 import { COMMAND } from '../../unit/cli/server-process.ts';
+import { blocksOf } from './blocks.ts';
 import { warningsIn } from './warnings.ts';
 
 /** Whether the machine has the programs that the manual's commands call. */
@@ -27,13 +28,6 @@ export interface Terminal {
 interface Programs {
   readonly node: string;
   readonly command: string;
-}
-
-export function blocksOf(page: string, language: string): string[] {
-  const text = readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8').replaceAll('\r\n', '\n');
-  return [...text.matchAll(/^```(\w*)\n(.*?)^```$/gms)]
-    .filter((match) => match[1] === language)
-    .map((match) => match[2]);
 }
 
 /** The directory in which a reader saves the programs of some pages and types their commands. */

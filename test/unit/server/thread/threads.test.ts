@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../../examples/support/ports.ts';
 import {
   connect,
@@ -71,19 +71,35 @@ test('an application that hangs for longer than hangTimeout loses its sessions, 
   expect(lines).toContainEqual(expect.stringContaining('thread.hangTimeout'));
 });
 
-test('/livez fails while the application hangs for longer than hangTimeout, and not after it has woken', async () => {
-  const [node] = await start({ thread: { hangTimeout: 400 }, prometheus: { host: '127.0.0.1', port: 0 } });
-  const url = `http://127.0.0.1:${node.ports.prometheus}/livez`;
-  const probe = `for (;;) {
-    const response = await fetch('${url}');
-    const body = await response.text();
-    if (response.status === 200) await new Promise((resolve) => setTimeout(resolve, 50));
-    else process.exit(console.log(response.status, body));
-  }`;
-  // This thread hangs until the child has seen that.
-  const { stdout } = runChildSync(process.execPath, ['--input-type=module', '-e', probe], { timeout: 60_000 });
-  expect(stdout).toMatch(/^503 application hung/);
-  await eventually('the application is live again', async () => (await fetch(url)).status === 200);
+describe('the probes of both ports', () => {
+  async function probed(hangTimeout?: number): Promise<string[]> {
+    const port = { host: '127.0.0.1', port: 0 };
+    const [{ ports }] = await start({ thread: { hangTimeout }, prometheus: port, admin: port });
+    return [ports.prometheus, ports.admin].flatMap((port) =>
+      ['livez', 'readyz'].map((path) => `http://127.0.0.1:${port}/${path}`),
+    );
+  }
+
+  /** Blocks this thread until a child has seen `/livez` fail, or for that many rounds. Returns the last answers. */
+  function hangWhileProbing(urls: readonly string[], rounds: number): string[] {
+    const probe = `const ask = (url) => fetch(url).then(async (response) => response.status + ' ' + await response.text());
+      const urls = ${JSON.stringify(urls)};
+      for (let round = 0; round < ${rounds} && (await ask(urls[0])).startsWith('200'); round++)
+        await new Promise((resolve) => setTimeout(resolve, 50));
+      for (const url of urls) console.log((await ask(url)).split(':')[0]);`;
+    const { stdout } = runChildSync(process.execPath, ['--input-type=module', '-e', probe], { timeout: 60_000 });
+    return stdout.trim().split('\n');
+  }
+
+  test('fail while the application hangs for longer than hangTimeout, and not after it has woken', async () => {
+    const urls = await probed(400);
+    expect(hangWhileProbing(urls, Infinity)).toEqual(Array(4).fill('503 application hung'));
+    for (const url of urls) await eventually('the probe passes again', async () => (await fetch(url)).status === 200);
+  });
+
+  test('pass during a shorter stall', async () => {
+    expect(hangWhileProbing(await probed(), 24)).toEqual(Array(4).fill('200 serving'));
+  });
 });
 
 test('options with functions come from a module', async () => {
