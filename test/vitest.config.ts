@@ -49,6 +49,7 @@ export default defineConfig({
       { extends: true, test: { name: 'isolated', include: filesOf('isolated'), execArgv: [CHEAP_COMPILER] } },
       { extends: true, test: { name: 'package', include: filesOf('package'), execArgv: [CHEAP_COMPILER] } },
       { extends: true, test: { name: 'compose', include: filesOf('compose') } },
+      { extends: true, test: { name: 'frameworks', include: filesOf('frameworks') } },
       { extends: true, test: { name: 's3', include: filesOf('s3'), env: NO_AWS } },
     ],
   },

@@ -31,7 +31,8 @@ export async function createApp(node: EnsembleNode): Promise<Express> {
       response.status(isReady ? 200 : 503).send(state);
     })
     .get('/metrics', async (_, response) => {
-      response.type(register.contentType).send((await register.metrics()) + (await node.metricsText()));
+      // The registry's text comes last, because nothing may follow the `# EOF` of OpenMetrics.
+      response.type(register.contentType).send((await node.metricsText()) + (await register.metrics()));
     })
     .get('/tenants', async ({ query }, response) => {
       response.json(await webhooks.tenants(query.after?.toString()));

@@ -193,8 +193,8 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
   metrics(): Readonly<Record<string, number>>;
   /**
    * Resolves to the text of `/metrics`, for a route of the application. It needs no port, and works in every state of
-   * the node. It omits the families `process_*` and ends with a newline, so it can be joined with prom-client's text.
-   * ACLs do not apply, so its labels name queues, schedules and top-level znodes.
+   * the node. It omits the families `process_*` and ends with a newline, so prom-client's text can follow it, also
+   * as OpenMetrics. ACLs do not apply, so its labels name queues, schedules and top-level znodes.
    */
   metricsText(): Promise<string>;
   /** Returns what `/readyz` answers, for a probe on the application's own port. It needs no port, and never throws. */

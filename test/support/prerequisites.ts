@@ -35,6 +35,7 @@ const PREREQUISITES = {
   git: program('git'),
   mkfifo: program('mkfifo'),
   openssl: program('openssl'),
+  prometheus: program('prometheus'),
   promtool: program('promtool'),
   spin: program('spin'),
   tar: program('tar'),

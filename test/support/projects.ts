@@ -17,6 +17,8 @@ const PROJECTS = {
   compose: /^test\/system\/containers\/compose\./,
   // It needs rclone, and is outside the gate too.
   s3: /^test\/system\/s3\//,
+  // It installs large frameworks, so only `.ci/run --full` runs it.
+  frameworks: /^test\/system\/frameworks\//,
   isolated: /\.isolated\.test\.ts$/,
   long: /\.long\.test\.ts$|^test\/(?:repo|system\/(?:corruption|ensemble|manual)|unit\/(?:cli|server\/thread))\//,
   quick: /./,

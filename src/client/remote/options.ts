@@ -39,7 +39,7 @@ export interface ConnectOptions extends SessionOptions {
   /** Receives log lines about connections and session expiry. @default warnings and errors go to standard error */
   readonly logger?: Logger | ObjectLogger | undefined;
   /**
-   * Credentials to authenticate with on every connection, such as `{ scheme: 'digest', credential: 'user:password' }`.
+   * Credentials to authenticate with on every connection, such as `[{ scheme: 'digest', credential: 'user:password' }]`.
    * `addAuth` can add more later.
    */
   readonly auth?: readonly Credential[] | undefined;
