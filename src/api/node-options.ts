@@ -191,7 +191,7 @@ export interface PortableNodeOptions {
   /** Lets a client continue without a SASL identity after its SASL authentication has failed. @default false */
   readonly allowSaslFailedClients?: boolean | undefined;
   /**
-   * Identities of the scheme `sasl` or `x509` that bypass all ACLs, such as `{ scheme: 'x509', id: 'CN=admin' }`.
+   * Identities of the scheme `sasl` or `x509` that bypass all ACLs, such as `[{ scheme: 'x509', id: 'CN=admin' }]`.
    * @default none
    */
   readonly superUsers?: readonly Id[] | undefined;

@@ -101,19 +101,22 @@ test('Fastify ends the requests, then the jobs, and then closes its plugins', as
   expect(server.child.output).toContain('the database is closed');
 });
 
-test.for(['Express', 'Fastify'])('NestJS on %s ends the requests, then the jobs, and then its modules', async (base) => {
-  const files = { ...filesOf('nestjs'), ...NEST_FILES };
-  edit(files, 'src/main.ts', '?? 3000)', `?? 3000, '${HOST}')`);
-  if (base === 'Fastify') {
-    const adapter = "new (await import('@nestjs/platform-fastify')).FastifyAdapter()";
-    edit(files, 'src/main.ts', 'create(RootModule)', `create(RootModule, ${adapter})`);
-  }
-  const directory = save(files);
-  run(root, 'npx', 'tsc', '--project', directory);
-  const server = await serve(directory, 'dist/src/main.js');
-  await expectCleanShutdown(server);
-  expect(server.child.output).toContain('the database is closed');
-});
+test.for(['Express', 'Fastify'])(
+  'NestJS on %s ends the requests, then the jobs, and then its modules',
+  async (base) => {
+    const files = { ...filesOf('nestjs'), ...NEST_FILES };
+    edit(files, 'src/main.ts', '?? 3000)', `?? 3000, '${HOST}')`);
+    if (base === 'Fastify') {
+      const adapter = "new (await import('@nestjs/platform-fastify')).FastifyAdapter()";
+      edit(files, 'src/main.ts', 'create(RootModule)', `create(RootModule, ${adapter})`);
+    }
+    const directory = save(files);
+    run(root, 'npx', 'tsc', '--project', directory);
+    const server = await serve(directory, 'dist/src/main.js');
+    await expectCleanShutdown(server);
+    expect(server.child.output).toContain('the database is closed');
+  },
+);
 
 describe('Next.js', () => {
   const next = (): string => join(installed, 'node_modules/next/dist/bin/next');

@@ -1,15 +1,16 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { anchorOf } from './anchors.ts';
-import { type Example, foreignAddresses, Runner } from './runner.ts';
+import { blocksIn } from './blocks.ts';
+import { allBlocks, isProgram, unlisted } from './coverage.ts';
+import { SURROUNDINGS } from './fragments.ts';
+import { foreignAddresses, Runner } from './runner.ts';
 import { SETUPS } from './setups.ts';
 
 /*
- * Every `ts` block of the README and the manual runs, and none is exempt. A block that does not create a node gets
- * `node` and `session` of a running server. `setups.ts` has what else a section needs.
+ * Every `ts` block of the README and the manual runs, and every `js` block that coverage.ts does not list. A block that
+ * does not create a node gets `node` and `session` of a running server. setups.ts and fragments.ts have what else a
+ * section needs.
  */
-
-const root = new URL('../../../', import.meta.url);
 
 /** Sections whose block waits for ever. It counts as run when it has printed this. */
 const ENDLESS: Readonly<Record<string, RegExp>> = {
@@ -20,29 +21,20 @@ const ENDLESS: Readonly<Record<string, RegExp>> = {
   'docs/zookeeper/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': /^created \/config/m,
 };
 
-function examplesOf(page: string): Example[] {
-  const text = readFileSync(new URL(page, root), 'utf8').replaceAll('\r\n', '\n');
-  let section = page;
-  return [...text.matchAll(/^#+ ([^\n]+)$|^```(\w*)\n(.*?)^```$/gms)].flatMap(([, heading, language, code]) => {
-    if (heading !== undefined) section = `${page}#${anchorOf(heading)}`;
-    return language === 'ts' ? [{ section, code }] : [];
-  });
-}
-
-const pages = readdirSync(new URL('docs', root), { recursive: true, encoding: 'utf8' })
-  .map((path) => `docs/${path.replaceAll('\\', '/')}`)
-  .filter((path) => path.endsWith('.md') && !path.startsWith('docs/api/'));
-const examples = ['README.md', ...pages].flatMap(examplesOf);
+const examples = unlisted(allBlocks()).filter(isProgram);
 
 const runner = new Runner();
 beforeAll(() => runner.build());
 
 test.for(examples.map((example) => [example.section, example] as const))('%s', async ([section, example]) => {
-  await runner.run(example, ENDLESS[section]);
+  const surroundings = example.language === 'js' ? SURROUNDINGS[section] : undefined;
+  const { before = '', after = '', edit: [from, to] = ['', ''], until = ENDLESS[section] } = surroundings ?? {};
+  expect(example.code).toContain(from);
+  await runner.run({ section, code: `${before}\n${example.code.replace(from, to)}${after}` }, until);
 });
 
 test('the first example runs twice on one data directory', async () => {
-  const [first] = examplesOf('docs/getting-started/first-server.md');
+  const first = blocksIn('docs/getting-started/first-server.md').find(isProgram)!;
   const directory = runner.directory();
   expect(await runner.run(first, undefined, directory)).toBe('world\n');
   expect(await runner.run(first, undefined, directory)).toBe('world\n');
@@ -52,7 +44,9 @@ test('the first example runs twice on one data directory', async () => {
 test('every section that has a setup or waits forever has an example', () => {
   const sections = examples.map(({ section }) => section);
   expect(sections.length).toBeGreaterThan(50);
-  expect(Object.keys({ ...SETUPS, ...ENDLESS }).filter((section) => !sections.includes(section))).toEqual([]);
+  expect(
+    Object.keys({ ...SETUPS, ...SURROUNDINGS, ...ENDLESS }).filter((section) => !sections.includes(section)),
+  ).toEqual([]);
 });
 
 describe('an example fails', () => {
@@ -71,5 +65,12 @@ describe('an example fails', () => {
   test('if it names another host or port', () => {
     const code = "connect('zk1:2181,zk2:2181'); ({ host: 'zk3', clientPort: 80, join: '127.0.0.1:3888' });";
     expect(foreignAddresses(code)).toEqual(['zk1', 'zk3', 'zk2', '80']);
+  });
+
+  test('if it names a directory outside its own', () => {
+    expect(foreignAddresses("({ dataDir: '/var/lib/app', backups: { to: '/mnt' } })")).toEqual([
+      '/var/lib/app',
+      '/mnt',
+    ]);
   });
 });

@@ -8,7 +8,7 @@ import { RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { IS_THOROUGH } from '../../support/thorough.ts';
 
-/** A `ts` block of the manual. */
+/** A program of the manual. */
 export interface Example {
   /** The page and the heading above the block, as in a link. */
   readonly section: string;
@@ -16,19 +16,30 @@ export interface Example {
 }
 
 /** The ports that an example can print. Each is replaced by a free one. */
-const PRINTED_PORTS = [2181, 2281, 2881, 2882, 2883, 2884, 2888, 3881, 3882, 3883, 3884, 3888, 8080];
+const PRINTED_PORTS = [2181, 2281, 2881, 2882, 2883, 2884, 2888, 3881, 3882, 3883, 3884, 3888, 7000, 8080];
+/** What stands in for the directories and hosts of production. */
+const STAND_INS: readonly (readonly [RegExp, string])[] = [
+  [/(?<=dataDir: ')\/data|(?<=to: ')\/backups/g, '.$&'],
+  [/host: '::'/g, "host: '127.0.0.1'"],
+  [/discover: 'shop\.default\.svc'/g, 'discover: process.env.DISCOVER'],
+  [/\b(?:shop\.internal|app\d|zk\d):2181/g, '127.0.0.1:2181'],
+];
+/** The installed packages that examples import. */
+const PACKAGES = ['pino', 'prom-client', 'underscore', 'zod'];
 const TIMEOUT = 120_000;
 
 const fromRoot = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 
-/** Why an example must not be started: it names an address that is not the test's. */
+/** Why an example must not be started: it names an address or a directory that is not the test's. */
 export function foreignAddresses(code: string): string[] {
   const hosts = [
     ...code.matchAll(/(?:[hH]ost: ?'|(?:connect\(|join: |discover: \[?|fetch\()'(?:http:\/\/)?)([^':]+)/g),
   ];
   const ports = [...code.matchAll(/(?:[pP]ort: ?|127\.0\.0\.1:|listen\()(\d+)/g)];
   const lists = [...code.matchAll(/:\d+,([\w.-]+):\d/g)];
+  const directories = [...code.matchAll(/(?:Dir: |backups: \{ to: )'(\/[^']*)/g)];
   return [
+    ...directories.map(([, path]) => path),
     ...[...hosts, ...lists].map(([, host]) => host).filter((host) => host !== '127.0.0.1'),
     ...ports.map(([, port]) => port).filter((port) => port !== '0' && !PRINTED_PORTS.includes(Number(port))),
   ];
@@ -44,7 +55,8 @@ export class Runner {
     const exports = { '.': './zab-ensemble.js', './*': './zab-ensemble-*.js' };
     writeFileSync(join(this.#root, 'package.json'), JSON.stringify({ name: 'zab-ensemble', type: 'module', exports }));
     mkdirSync(join(this.#root, 'node_modules'));
-    symlinkSync(fromRoot('node_modules/prom-client'), join(this.#root, 'node_modules', 'prom-client'), 'junction');
+    for (const name of PACKAGES)
+      symlinkSync(fromRoot(`node_modules/${name}`), join(this.#root, 'node_modules', name), 'junction');
     const entry = {
       'zab-ensemble': 'src/index.ts',
       'zab-ensemble/recipes': 'src/recipes/index.ts',
@@ -78,7 +90,8 @@ export class Runner {
    * Resolves with the output when the example has reached its last line, or when the output matches `until`. Rejects
    * if the example throws, causes a warning or ends in another way.
    */
-  async run({ section, code }: Example, until?: RegExp, cwd = this.directory()): Promise<string> {
+  async run({ section, code: printed }: Example, until?: RegExp, cwd = this.directory()): Promise<string> {
+    const code = STAND_INS.reduce((text, [from, to]) => text.replace(from, to), printed);
     const foreign = foreignAddresses(code);
     if (foreign.length > 0) throw new Error(`not an address of this test: ${foreign.join(', ')}`);
 

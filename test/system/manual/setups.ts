@@ -1,4 +1,5 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, type ServerSpec, type Session } from '../../../src/index.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 
@@ -62,6 +63,29 @@ async function startNewcomer(ports: Ports): Promise<void> {
 /** A weak one would cause a warning, which fails an example. */
 const SECRET = '7c1f09be52a4d8e6613be90a44d17bc2';
 
+/** Starts two instances of the fleet `shop`, and sets the variables with which an example becomes the third. */
+async function startFleet(): Promise<void> {
+  const discover = (await freePortRanges(3, 3)).map((port) => `${host}:${port}`).join();
+  const secret = [...SECRET].reverse().join('');
+  Object.assign(process.env, { DISCOVER: discover, SECRET: secret, ZAB_CLIENT_SECRET: SECRET, DATA_DIR: './data' });
+  mkdirSync('backups');
+  for (const dataDir of ['./a', './b']) void createEnsembleNode({ name: 'shop', dataDir, discover, secret });
+}
+
+const OF_FLEETS = [
+  'docs/guides/client.md#open-the-port',
+  'docs/operations/backups.md#take-automatic-backups',
+  'docs/operations/capacity.md#set-the-budget-yourself',
+  'docs/operations/deployment.md#pin-the-ensembles-identity',
+  'docs/operations/failures.md#silent-leader',
+  'docs/operations/fleet.md#fleet',
+  'docs/operations/fleet.md#spread-the-votes-over-machines-and-zones',
+  'docs/operations/monitoring.md#monitoring',
+  'docs/operations/process.md#garbage-collection',
+  'docs/operations/security.md#security',
+  'docs/operations/shutdown.md#shutdown',
+];
+
 function writeCertificates(): void {
   const ca = new Authority('Example CA');
   writeFileSync('ca.pem', ca.cert);
@@ -78,6 +102,8 @@ async function writeHistory(): Promise<void> {
 
 /** By section of the manual. */
 export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
+  ...Object.fromEntries(OF_FLEETS.map((section) => [section, startFleet])),
+  'docs/guides/client.md#reach-a-fleet': () => Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
   'docs/zookeeper/static-members.md#start-three-processes': (ports) => {
     process.argv.push('1');
     return startPeers(ports, [2, 3]);
