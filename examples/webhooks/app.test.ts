@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { Registry, type RegistryContentType, register } from 'prom-client';
 import { expect, onTestFinished, test } from 'vitest';
 import { createTestEnsemble } from 'zab-ensemble/testing';
 import { createApp } from './app.ts';
@@ -42,4 +43,14 @@ test('three instances deliver the events of a tenant in order, through a retry a
   expect((await fetch(`${apps[0]}/readyz`)).status).toBe(200);
   await ensemble.nodes[0].shutdown();
   expect((await fetch(`${apps[0]}/readyz`)).status).toBe(503);
+});
+
+test('the metrics end as OpenMetrics requires, if the registry uses that format', async () => {
+  const openMetrics = register as Registry<RegistryContentType>;
+  openMetrics.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
+  onTestFinished(() => openMetrics.setContentType(Registry.PROMETHEUS_CONTENT_TYPE));
+  const ensemble = await createTestEnsemble({ size: 1 });
+  onTestFinished(() => ensemble.close());
+  const app = await listen(await createApp(ensemble.node(1)));
+  expect(await (await fetch(`${app}/metrics`)).text()).toMatch(/znode_count.*# EOF\n$/s);
 });

@@ -23,8 +23,8 @@ test('the blocks and tests that are listed there exist', () => {
 });
 
 test.for([
-  ['in another language', '# New\n```typescript\nrun();\n```\n', 'typescript docs/operations/upgrading.md#new'],
-  ['in a list', '# New\n1. Run:\n   ```sh\n   run\n   ```\n', 'sh docs/operations/upgrading.md#new'],
+  ['in another language', '# Upgrade\n```typescript\nrun();\n```\n', 'typescript docs/operations/upgrading.md#upgrade'],
+  ['in a list', '# Upgrade\n1. Run:\n   ```sh\n   run\n   ```\n', 'sh docs/operations/upgrading.md#upgrade'],
   ['beside a listed one', '# Upgrade\n```sh\nrun\n```\n', 'sh docs/operations/upgrading.md#upgrade'],
 ])('a new block %s is noticed', ([, text, entry]) => {
   expect(untested([...blocks, ...blocksIn('docs/operations/upgrading.md', text)])).toContain(entry);

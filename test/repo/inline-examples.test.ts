@@ -3,11 +3,11 @@ import { manualPages } from '../system/manual/blocks.ts';
 import { readText } from './files.ts';
 import { checkSpans, type Span, spansOfComments, spansOfPage } from './inline-examples.ts';
 
-/** These look like options of the library, by what they are instead. */
+/** Spans that start like this look like options of the library. The key says what they are instead. */
 const OTHERS: Readonly<Record<string, readonly string[]>> = {
   'a setting of another program': [
     "library: { type: 'commonjs-static' }",
-    "vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true })",
+    'vi.useFakeTimers',
     'forcePathStyle: true',
     'kill_timeout: 40000',
     'podManagementPolicy: Parallel',
@@ -42,6 +42,6 @@ test('the options in the sentences and tables of the manual and in doc comments 
   expect(checked.length).toBeGreaterThan(100);
   expect(checked).toContainEqual(expect.objectContaining({ of: expect.stringContaining("ConnectOptions['auth']") }));
   const others = Object.values(OTHERS).flat();
-  expect(refused.filter(({ code }) => !others.includes(code))).toEqual(WRONG);
-  expect(others.filter((other) => !refused.some(({ code }) => code === other))).toEqual([]);
+  expect(refused.filter(({ code }) => !others.some((other) => code.startsWith(other)))).toEqual(WRONG);
+  expect(others.filter((other) => !refused.some(({ code }) => code.startsWith(other)))).toEqual([]);
 });
