@@ -158,6 +158,14 @@ describe('Next.js', () => {
     expect(existsSync(join(directory, 'data'))).toBe(false);
   });
 
+  test('exits if its node cannot start', async () => {
+    const cwd = save({ ...application(), data: 'not a directory' });
+    await build(cwd);
+    const args = [next(), 'start', '--hostname', HOST, '--port', '0'];
+    const ended = await new RunningChild(process.execPath, args, { cwd, env: ENV }).ended();
+    expect(ended).toMatchObject({ code: 1, stderr: expect.stringContaining('EEXIST') });
+  });
+
   test('keeps its node across a hot reload', async () => {
     const directory = save(application());
     const server = await serve(directory, next(), 'dev', '--hostname', HOST);
