@@ -102,8 +102,6 @@ async function writeHistory(): Promise<void> {
 
 /** By section of the manual. */
 export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
-  ...Object.fromEntries(OF_FLEETS.map((section) => [section, startFleet])),
-  'docs/guides/client.md#reach-a-fleet': () => Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
   'docs/zookeeper/static-members.md#start-three-processes': (ports) => {
     process.argv.push('1');
     return startPeers(ports, [2, 3]);
@@ -126,4 +124,6 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
     Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
   'docs/zookeeper/zoo-cfg.md#load-the-file-from-code': (ports) =>
     writeFileSync('zoo.cfg', `dataDir=./data/1\nclientPort=${ports[2181]}\nclientPortAddress=${host}\n`),
+  ...Object.fromEntries(OF_FLEETS.map((section) => [section, startFleet])),
+  'docs/guides/client.md#reach-a-fleet': () => Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
 };
