@@ -26,6 +26,13 @@ export const LAST_BACKUP_PATH = '/zookeeper/last-backup';
 /** The znodes that every tree has, besides the root. */
 export const BUILT_IN = ['/zookeeper', '/zookeeper/quota', CONFIG_PATH];
 
+/**
+ * Whether `path` is a znode of a quota on the root. Such a quota limits nothing, and a ZooKeeper server before 3.9.7
+ * cannot apply or load it. So it can be read and deleted, but not written.
+ */
+export const isRootQuota = (path: string): boolean =>
+  path === '/zookeeper/quota/zookeeper_limits' || path === '/zookeeper/quota/zookeeper_stats';
+
 /** A znode that no request may delete (docs/internals/protocol/znodes.md#checks-of-a-request). */
 export const isSpecial = (path: string): boolean => path === '/' || BUILT_IN.includes(path);
 

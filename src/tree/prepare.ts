@@ -33,7 +33,17 @@ import { listOf } from './closed-paths.ts';
 import { GrowthLimit } from './growth-limit.ts';
 import { Increments } from './increments.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
-import { CONFIG_PATH, depthProblem, inner, isSpecial, outer, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
+import {
+  CONFIG_PATH,
+  depthProblem,
+  inner,
+  isRootQuota,
+  isSpecial,
+  outer,
+  parentOf,
+  pathProblem,
+  sequenceSuffix,
+} from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
 import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, PreparedTxn } from './prepared-txn.ts';
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
@@ -338,6 +348,7 @@ export class Preparer {
   }
 
   #setDataOf(change: PendingZnode, data: Octets | null, expected: number): TxnBody | null {
+    if (isRootQuota(change.path)) return this.#fail(Err.badArguments);
     // Only quotas need the old data, which is rarely in the processor's cache.
     const more = this.#usage?.hasQuotas ? (data?.length ?? 0) - (change.data?.length ?? 0) : 0;
     if (this.#isOverQuota(change.path, data, more, 0)) return this.#fail(Err.quotaExceeded);
@@ -369,7 +380,7 @@ export class Preparer {
     const path = this.#flat(isSequential(flags) ? record.path + sequenceSuffix(counter) : record.path);
     if (pathProblem(path) !== null) return this.#fail(Err.badArguments);
     if (this.#out.has(inner(path))) return this.#fail(Err.nodeExists);
-    if (depthProblem(path) !== null) return this.#fail(Err.badArguments);
+    if (depthProblem(path) !== null || isRootQuota(path)) return this.#fail(Err.badArguments);
     if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session)
       return this.#fail(Err.noChildrenForEphemerals);
     if (this.#isOverQuota(path, data, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);

@@ -1,3 +1,4 @@
+import { isRootQuota } from '../../tree/paths.ts';
 import { hasCode } from '../has-code.ts';
 import type { Calls } from './calls.ts';
 import { UsageError } from './words.ts';
@@ -51,6 +52,8 @@ export async function quotaOf(
 /** Sets limits. Resolves with warnings, in zkCli's wording, for those that are already exceeded. */
 export async function setQuota(session: Calls, path: string, change: Partial<Limits>): Promise<string[]> {
   if (path.startsWith(ROOT)) throw new UsageError(`cannot set a quota under the path: ${ROOT}`);
+  if (isRootQuota(limitsOf(path)))
+    throw new UsageError('cannot set a quota on /: it limits nothing, and stops ZooKeeper servers before 3.9.7');
   if (Object.values(change).some((limit) => limit < -1))
     throw new UsageError('a quota must be 0 or more, or -1 for none');
   await writeLimits(session, path, change);
@@ -103,17 +106,20 @@ async function refuseOverlap(session: Calls, path: string): Promise<void> {
 
 /** Removes some limits, or the whole quota. Resolves with false if there is no quota. */
 export async function deleteQuota(session: Calls, path: string, limits: readonly (keyof Limits)[]): Promise<boolean> {
-  const old = await quotaOf(session, path);
-  if (old === undefined) return false;
   if (limits.length > 0) {
-    await session.setData(
-      limitsOf(path),
-      limitsText({ ...old.limits, ...Object.fromEntries(limits.map((name) => [name, -1])) }),
-    );
-    return true;
+    const old = await quotaOf(session, path);
+    const removed = Object.fromEntries(limits.map((name) => [name, -1]));
+    if (old !== undefined) await session.setData(limitsOf(path), limitsText({ ...old.limits, ...removed }));
+    return old !== undefined;
   }
-  await session.delete(limitsOf(path));
-  await session.delete(statsOf(path));
+  // A quota whose creation has failed halfway has only one of its znodes.
+  let hasDeleted = false;
+  for (const znode of [limitsOf(path), statsOf(path)]) {
+    if ((await session.exists(znode)) === null) continue;
+    await session.delete(znode);
+    hasDeleted = true;
+  }
+  if (!hasDeleted) return false;
   for (
     let quotaPath = quotaPathOf(path);
     quotaPath !== ROOT;

@@ -4,7 +4,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import type { MultiOp } from '../../base/model/records.ts';
 import { brand } from '../../base/util/brand.ts';
 import { memoizeLast } from '../../base/util/memoize-last.ts';
-import { outer, parentOf } from '../../tree/paths.ts';
+import { isRootQuota, outer, parentOf } from '../../tree/paths.ts';
 import type { OpResult } from '../../tree/tree.ts';
 
 /**
@@ -64,6 +64,7 @@ export function rejectionError(
 function causeOf(err: number, path: string | undefined, isCreate: boolean): string {
   if (err === Err.invalidAcl) return 'the ACL is empty or malformed, or uses auth in a session without an identity';
   if (err === Err.quotaExceeded) return 'the write would exceed a hard quota or the memory budget';
+  if (err === Err.badArguments && isRootQuota(path ?? '')) return 'the root cannot have a quota';
   if (!isCreate || path === undefined) return '';
   if (err === Err.noNode) return `its parent ${outer(parentOf(path))} does not exist`;
   return err === Err.unimplemented ? 'the ensemble does not support this mode; TTL znodes require extendedTypes' : '';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Err } from '../../../src/base/model/codes.ts';
-import type { Acl, Id, MultiOp, WriteRequest } from '../../../src/base/model/records.ts';
+import type { Acl, CreateTxn, Id, MultiOp, WriteRequest } from '../../../src/base/model/records.ts';
 import { READ_ACL } from '../../../src/tree/acl.ts';
 import type { ZnodeTree } from '../../../src/tree/tree.ts';
 import { check, create, del, Rig, reload, SERVER, session, set, setAcl, text } from './support.ts';
@@ -489,5 +489,25 @@ describe('closing a session among outstanding changes', () => {
     const pathsOf = (id: typeof one) => [...(rig.propose({ op: -11 }, id).body as { paths: string[] }).paths].sort();
     expect(pathsOf(other)).toEqual(['/taken']);
     expect(pathsOf(one)).toEqual(['/again', '/changed', '/kept', '/new']);
+  });
+});
+
+describe.each(['limits', 'stats'])('the znode zookeeper_%s of a quota on the root', (kind) => {
+  const path = `/zookeeper/quota/zookeeper_${kind}`;
+
+  it('cannot be created', () => {
+    const rig = new Rig();
+    for (const request of [create(path), container(path), multi(create('/a'), create(path))])
+      expect(rig.err(request)).toBe(Err.badArguments);
+    expect([rig.tree.exists(path), rig.tree.exists('/a')]).toEqual([undefined, undefined]);
+  });
+
+  it('is loaded if an earlier leader has created it, and can only be deleted', () => {
+    const { header, body } = new Rig().propose(create('/zookeeper/quota/other'));
+    const stored = new Rig();
+    stored.tree.apply({ header, body: { ...(body as CreateTxn), path }, digest: null }, true);
+    const rig = new Rig({}, reload(stored.tree));
+    rig.counter = 1;
+    expect([rig.err(set(path, 'count=5')), rig.err(del(path))]).toEqual([Err.badArguments, 0]);
   });
 });
