@@ -23,7 +23,7 @@ const SUBCOMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<
   show: async (args) => run((await import('./cli/files/show.ts')).showCommand, args),
   backup: async (args) => run((await import('./cli/files/backup.ts')).backupCommand, args),
   restore: async (args) => run((await import('./cli/files/backup.ts')).restoreCommand, args),
-  help: ([topic]) => help(topic),
+  help: async ([topic, ...more]) => (more.length > 0 ? misuse('"help" takes one command') : help(topic)),
 };
 
 const COMMAND_NAMES = [...Object.keys(SUBCOMMANDS), 'members', 'version'];
@@ -89,7 +89,7 @@ function runNamedCommand(args: readonly string[]): Promise<number> | number | un
     failOnLostOutput();
     return SUBCOMMANDS[word](rest);
   }
-  if (word === 'version') return main(['--version']);
+  if (word === 'version') return main(['--version', ...rest]);
   // Any other single word is reported as a missing file.
   return rest.some((arg) => !arg.startsWith('-')) || hint(word, COMMAND_NAMES) !== ''
     ? misuse(unknownCommand(word))

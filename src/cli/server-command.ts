@@ -69,16 +69,19 @@ const OPTIONS = {
 
 /** Throws an error that describes what is wrong with the command line. */
 export function parseServerCommand(args: readonly string[]): ServerCommand | 'help' | 'version' {
-  const { values, positionals } = parseOptions(args, OPTIONS);
+  const { values, positionals, refuseIneffective } = parseOptions(args, OPTIONS);
   const common = {
     ...parseLogOptions(values['log-level'], values['log-format']),
     auditFile: values['audit-log'],
     isStrict: values.strict,
   };
   if (values.help) return 'help';
+  if (values.version && args.length > 1) throw new Error('--version takes no other arguments');
   if (values.version) return 'version';
-  if (positionals[0] === 'members' && positionals.length > 1)
+  if (positionals[0] === 'members' && positionals.length > 1) {
+    refuseIneffective(['check', 'audit-log'], 'on the command "members"');
     return { ...parseMembers(positionals, values.force), ...common };
+  }
   if (values.force) throw new Error('--force is only valid with the command "members"');
   if (positionals.length !== 1) throw new Error(`expected one configuration file, got ${positionals.length}`);
   return { file: positionals[0], check: values.check ?? false, force: false, ...common };

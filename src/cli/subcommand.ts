@@ -2,16 +2,15 @@ import { isStorageError } from '../base/model/errors.ts';
 import { printableLines } from '../base/util/printable.ts';
 import { ZabError } from '../index.ts';
 import { Output, type Streams } from './output.ts';
-import { type OptionTable, type OptionValues, parseOptions, UsageError } from './parse-options.ts';
+import { type OptionTable, type ParsedOptions, parseOptions, UsageError } from './parse-options.ts';
 
 export const EXIT = { ok: 0, failed: 1, misused: 2, unfinished: 3, interrupted: 130 } as const;
 
 const COMMON_OPTIONS = { json: { type: 'boolean' }, help: { type: 'boolean', short: 'h' } } as const;
 
 /** The parsed command line. */
-export interface SubcommandArguments<Options extends OptionTable> {
+export interface SubcommandArguments<Options extends OptionTable> extends Omit<ParsedOptions<Options>, 'positionals'> {
   readonly words: readonly string[];
-  readonly values: OptionValues<Options>;
 }
 
 /** A command that does one task and exits. `run` resolves to the exit code. */
@@ -32,13 +31,13 @@ export async function runSubcommand(
 ): Promise<number> {
   const output = new Output(streams, args.includes('--json'));
   try {
-    const { values, positionals } = parseOptions(args, { ...command.options, ...COMMON_OPTIONS });
+    const { values, positionals, refuseIneffective } = parseOptions(args, { ...command.options, ...COMMON_OPTIONS });
     if (values.help) {
       streams.stdout.write(command.usage);
       return EXIT.ok;
     }
     checkCount(positionals.length, command.words);
-    return await command.run({ words: positionals, values }, output);
+    return await command.run({ words: positionals, values, refuseIneffective }, output);
   } catch (error) {
     return reportFailure(error, command, output, streams);
   } finally {

@@ -48,7 +48,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** Throws an error that names the option if a value or a file is unusable. */
 export function connectOptionsOf(values: ConnectionValues, environment: Environment = process.env): ConnectOptions {
   const timeout = Number(values.timeout);
-  if (!Number.isSafeInteger(timeout) || timeout <= 0)
+  if (!/^\d{1,15}$/.test(values.timeout) || timeout === 0)
     throw new FlagError('timeout', ` must be a positive integer (ms), not ${values.timeout}`);
   const tls = tlsOf(values);
   return {

@@ -35,6 +35,9 @@ export function tlsOf(values: TlsValues): TlsClientOptions | undefined {
   const { tls, ca, cert, key, 'passphrase-file': secret, servername, insecure } = values;
   if (!tls && [ca, cert, key, secret, servername].every((value) => value === undefined) && !insecure) return undefined;
   if (key !== undefined && cert === undefined) throw new FlagError('key', ' requires --cert');
+  if (insecure && ca !== undefined) throw new FlagError('ca', ' has no effect with --insecure');
+  if (secret !== undefined && (ca ?? cert) === undefined)
+    throw new FlagError('passphrase-file', ' requires --ca or --cert');
   const password = secret === undefined ? '' : readAt('passphrase-file', secret, passwordIn);
   // One file may have both.
   const keyBytes = Buffer.from(key === undefined ? '' : readAt('key', key, normalizePem));

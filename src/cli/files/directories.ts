@@ -23,7 +23,12 @@ export async function findDirectories(
   const { properties } = propertiesFileOf(path, await readFile(path));
   const values = new Map(properties.map(({ key, value }) => [key, value]));
   const [dataDir, dataLogDir] = [values.get('dataDir'), values.get('dataLogDir')];
-  if (!dataDir) throw new UsageError(`${path}: dataDir is not set`);
+  if (!dataDir) {
+    const miscased = properties.find(({ key }) => key !== 'dataDir' && key.toLowerCase() === 'datadir');
+    const cause =
+      miscased && `line ${miscased.line}: ${miscased.key} has no effect: keys are case-sensitive, so write dataDir`;
+    throw new UsageError(`${path}: ${cause ?? 'dataDir is not set'}`);
+  }
   return {
     dataDir: resolve(dataDir),
     dataLogDir: dataLogDir ? resolve(dataLogDir) : undefined,

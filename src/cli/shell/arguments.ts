@@ -9,11 +9,13 @@ export interface CommandSyntax {
   readonly flags?: string;
   /** Options with a value, likewise. */
   readonly values?: string;
+  /** The options with a value that can be given several times, likewise. */
+  readonly lists?: string;
   /** The minimum and maximum number of positional arguments. @default none */
   readonly words?: readonly [min: number, max: number];
   /** Whether the second positional argument is data, which might begin with a hyphen. */
   readonly takesData?: boolean;
-  /** Whether an extra argument means `-w`, as in the old form `get path true`. */
+  /** Whether `true` or `watch` after the path means `-w`, as in old versions of zkCli. */
   readonly hasOldWatchForm?: boolean;
 }
 
@@ -34,7 +36,7 @@ export class Arguments {
   /** Throws a {@link UsageError} if the arguments do not match the syntax. */
   constructor(name: string, syntax: CommandSyntax, given: readonly string[]) {
     const [min, max] = syntax.words ?? [0, 0];
-    this.#usage = `${name} ${syntax.usage}`;
+    this.#usage = `${name} ${syntax.usage}`.trimEnd();
     this.#flags = syntax.flags?.split(' ') ?? [];
     this.#values = syntax.values?.split(' ') ?? [];
     const words: string[] = [];
@@ -52,18 +54,22 @@ export class Arguments {
       }
     }
     if (words.length < min) throw this.usageError();
+    const lists = syntax.lists?.split(' ') ?? [];
+    for (const [option, values] of this.#options)
+      if (new Set(values).size > 1 && !lists.includes(option))
+        throw this.usageError(`-${option} can have only one value`);
     this.words = words.slice(0, max);
     if (words.length <= max) return;
     // With another candidate for the data, the word was probably meant as an option.
     if (hyphenatedData !== undefined) throw this.#unrecognized(hyphenatedData, false);
-    if (syntax.hasOldWatchForm) {
-      this.#options.set('w', []);
-      this.warnings.push(`"${name} path watch" is deprecated; use "${name} -w path"`);
-    } else {
+    const extra = words.slice(max);
+    if (!syntax.hasOldWatchForm || !/^(?:true|watch)$/.test(extra.join(' '))) {
       // The words are not repeated, because they might be part of a password.
-      const extra = words.length === max + 1 ? 'an extra argument' : `${words.length - max} extra arguments`;
-      this.warnings.push(`ignored ${extra}; the usage is: ${this.#usage.trimEnd()}`);
+      const count = extra.length === 1 ? 'an extra argument' : `${extra.length} extra arguments`;
+      throw this.usageError(`${name} got ${count}${syntax.takesData ? '. Put quotes around data with blanks' : ''}`);
     }
+    this.#options.set('w', []);
+    this.warnings.push(`"${name} path watch" is deprecated; use "${name} -w path"`);
   }
 
   /** Records the options in `word`, taking a value from `rest` if needed. False if it is not made of options. */
@@ -102,8 +108,8 @@ export class Arguments {
     return new UsageError(`Unrecognized option: ${word}${advice === '' ? '' : `.${advice}`}`);
   }
 
-  usageError(): UsageError {
-    return new UsageError(this.#usage);
+  usageError(problem?: string): UsageError {
+    return new UsageError(problem === undefined ? this.#usage : `${problem}. The usage is: ${this.#usage}`);
   }
 
   has(option: string): boolean {
@@ -115,7 +121,12 @@ export class Arguments {
     return this.#options.get(option) ?? [];
   }
 
-  /** As in zkCli, the first value of a repeated option counts. */
+  /** Throws a {@link UsageError} if `option` was given with one of `others`, because one would have no effect. */
+  refuseTogether(option: string, ...others: readonly string[]): void {
+    const other = others.find((name) => this.has(name));
+    if (this.has(option) && other !== undefined) throw this.usageError(`-${option} cannot be combined with -${other}`);
+  }
+
   text(option: string): string | undefined {
     return this.all(option)[0];
   }
@@ -123,7 +134,8 @@ export class Arguments {
   number(option: string): number | undefined {
     const text = this.text(option);
     if (text === undefined) return undefined;
-    if (!INTEGER.test(text)) throw new UsageError(`-${option} must be an integer, not ${text}`);
+    if (!INTEGER.test(text) || !Number.isSafeInteger(Number(text)))
+      throw new UsageError(`-${option} must be an integer, not ${text}`);
     return Number(text);
   }
 }

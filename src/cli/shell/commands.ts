@@ -1,15 +1,13 @@
 import { isUtf8 } from 'node:buffer';
 import { Err } from '../../base/model/codes.ts';
-import { parseZxidHex } from '../../base/model/zxid.ts';
 import { printable } from '../../base/util/printable.ts';
-import { type CreateMode, formatZxid, type MembersChange, type Stat, type WatchEvent, ZabError } from '../../index.ts';
-import { propertiesFileOf } from '../../nodejs/zoo-cfg/properties-file.ts';
-import { readServerLine } from '../../server/membership/server-line.ts';
+import { type CreateMode, formatZxid, type Stat, type WatchEvent, ZabError } from '../../index.ts';
 import type { Arguments, CommandSyntax } from './arguments.ts';
 import { type Calls, unlessAborted } from './calls.ts';
 import { type DataSources, dataOf } from './data.ts';
 import type { CommandResult } from './output.ts';
 import { deleteQuota, type Limits, limitsText, quotaOf, setQuota } from './quotas.ts';
+import { membersChangeOf, membersVersionOf } from './reconfig.ts';
 import { deleteAll, setAclOfTree, walk } from './recursive.ts';
 import { aclLines, listText, readAcl, statLines } from './text.ts';
 import { bytesOf, UsageError } from './words.ts';
@@ -39,8 +37,8 @@ const LIMITS: Readonly<Record<string, keyof Limits>> = {
 
 async function get({ session, watcher, output, stdin }: ShellContext, args: Arguments): Promise<CommandResult> {
   const [path] = args.words;
-  if (args.has('raw') && (args.has('s') || args.has('b')))
-    throw new UsageError('-raw cannot be combined with -s or -b');
+  args.refuseTogether('raw', 's', 'b');
+  if (args.has('raw') && output.isJson) throw args.usageError('-raw cannot be combined with --json');
   const { data, stat } = await session.getData(path, args.has('w') ? { watch: watcher } : {});
   const bytes = Buffer.from(data ?? []);
   const lines = withStat(args, stat);
@@ -93,20 +91,6 @@ function modeOf(args: Arguments): CreateMode {
   return isSequential ? 'persistentSequential' : 'persistent';
 }
 
-function serverOf(entry: string): NonNullable<MembersChange['add']>[number] {
-  const [, id, line] = /^(?:server\.)?(\d+)=(.+)$/.exec(entry.trim()) ?? [];
-  if (id === undefined) throw new UsageError(`${entry} does not have the form serverId=host:port1:port2;port3`);
-  try {
-    const { server, client } = readServerLine(Number(id), line);
-    return client === null ? server : { ...server, client };
-  } catch (error) {
-    throw new UsageError(`${entry}: ${(error as Error).message}`);
-  }
-}
-
-const listOf = (texts: readonly string[]): string[] =>
-  texts.flatMap((text) => text.split(',')).filter((text) => text.trim() !== '');
-
 export type CommandName = keyof typeof COMMANDS;
 
 export const COMMANDS = {
@@ -156,7 +140,7 @@ export const COMMANDS = {
     run: async (context, args) => {
       const [path, ...rest] = args.words;
       const word = args.has('file') ? undefined : rest.shift();
-      if (rest.length > 1) throw args.usageError();
+      if (rest.length > 1) throw args.usageError('-file cannot be combined with data');
       const options = {
         ttl: args.number('t'),
         mode: modeOf(args),
@@ -246,6 +230,7 @@ export const COMMANDS = {
     words: [1, 1],
     hasOldWatchForm: true,
     run: async (context, args) => {
+      args.refuseTogether('R', 's');
       if (args.has('R')) return listSubtree(context, args);
       const { session, watcher } = context;
       const [path] = args.words;
@@ -258,22 +243,10 @@ export const COMMANDS = {
       '[-s] [-v version] [[-file path] | [-members list]] | [-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]',
     flags: 's',
     values: 'v file members add remove',
+    lists: 'members add remove',
     run: async ({ session }, args) => {
-      const [add, remove] = [listOf(args.all('add')).map(serverOf), listOf(args.all('remove')).map(Number)];
-      const { readFile } = await import('node:fs/promises');
-      const file = args.text('file');
-      const all =
-        file === undefined
-          ? listOf(args.all('members'))
-          : propertiesFileOf(file, await readFile(file))
-              .properties.filter(({ key }) => key.startsWith('server.'))
-              .map(({ key, value }) => `${key}=${value}`);
-      if (all.length > 0 && add.length + remove.length > 0)
-        throw new UsageError('-file and -members cannot be combined with -add or -remove');
-      if (all.length + add.length + remove.length === 0) throw new UsageError('no change specified');
-      const version = parseZxidHex(args.text('v') ?? '');
-      const change: MembersChange = all.length > 0 ? { servers: all.map(serverOf) } : { add, remove };
-      const members = await session.reconfigure(change, version && { version });
+      const version = membersVersionOf(args);
+      const members = await session.reconfigure(await membersChangeOf(args), version && { version });
       const znode = await session.getData('/zookeeper/config');
       return { lines: ['Committed new configuration:', znode.text(), ...withStat(args, znode.stat)], value: members };
     },
@@ -283,11 +256,13 @@ export const COMMANDS = {
     flags: 'c d a l',
     words: [1, 1],
     run: async ({ session, watches }, args) => {
+      args.refuseTogether('a', 'c', 'd');
+      args.refuseTogether('c', 'd');
       const [path] = args.words;
-      const end = watches.get(path);
-      end?.();
-      watches.delete(path);
       const kind = args.has('c') ? 'children' : args.has('d') ? 'data' : 'any';
+      const end = kind === 'any' ? watches.get(path) : undefined;
+      end?.();
+      if (end !== undefined) watches.delete(path);
       await session.removeWatches(path, kind).catch((error: unknown) => {
         // The persistent watch was the only one.
         if (end === undefined) throw error;
@@ -315,6 +290,7 @@ export const COMMANDS = {
     values: 'v',
     words: [2, 2],
     run: async ({ session, output }, args) => {
+      args.refuseTogether('R', 's');
       const [path, text] = args.words;
       const acl = readAcl(text);
       if (args.has('R')) {

@@ -23,8 +23,10 @@ export async function dataOf(args: Arguments, word: string | undefined, sources:
   const isBase64 = args.has('b');
   let bytes: Buffer;
   if (file !== undefined) bytes = await readFile(file, isBase64 ? 2 * MAX_BYTES : MAX_BYTES, sources);
-  else if (word === undefined) return null;
-  else {
+  else if (word === undefined) {
+    if (isBase64) throw args.usageError('-b has no effect without data');
+    return null;
+  } else {
     // Node.js replaces such bytes in the arguments of a process.
     if (word.includes('\ufffd'))
       sources.output.warn(

@@ -1,26 +1,25 @@
 import { hint } from '../hint.ts';
+import type { CommandSyntax } from './arguments.ts';
 import { COMMANDS, type CommandName } from './commands.ts';
 import { UsageError } from './words.ts';
 
-/** The commands that the shell handles itself, with their usage. */
+/** The commands that the shell handles itself. */
 const BUILTINS = {
-  close: '',
-  connect: 'host:port',
-  exit: '',
-  help: '[command]',
-  history: '',
-  printwatches: 'on|off',
-  quit: '',
-  redo: 'cmdno',
-  version: '',
+  close: { usage: '' },
+  connect: { usage: 'host:port', words: [0, 1] },
+  exit: { usage: '' },
+  help: { usage: '[command]', words: [0, 1] },
+  history: { usage: '' },
+  printwatches: { usage: 'on|off', words: [0, 1] },
+  quit: { usage: '' },
+  redo: { usage: 'cmdno', words: [1, 1] },
+  version: { usage: '' },
 } as const;
 
-const USAGES: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(Object.entries(COMMANDS).map(([name, { usage }]) => [name, usage])),
-  ...BUILTINS,
-};
+/** The syntax of every command, by its name. */
+export const SYNTAXES: Readonly<Record<string, CommandSyntax>> = { ...COMMANDS, ...BUILTINS };
 
-export const COMMAND_NAMES: readonly string[] = Object.keys(USAGES).sort();
+export const COMMAND_NAMES: readonly string[] = Object.keys(SYNTAXES).sort();
 
 const STAT = '-s  also print the Stat';
 const VERSION = '-v  fail unless the znode has this data version';
@@ -108,7 +107,7 @@ export function unknownCommand(name: string): UsageError {
   return new UsageError(`Command not found ${name}; "help" lists all commands${advice === '' ? '' : `.${advice}`}`);
 }
 
-const usageOf = (name: string): string => `${name} ${USAGES[name]}`.trimEnd();
+const usageOf = (name: string): string => `${name} ${SYNTAXES[name].usage}`.trimEnd();
 
 /** The description of a command, or the list of all. */
 export function helpLines(name: string | undefined): string[] {

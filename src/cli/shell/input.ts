@@ -6,9 +6,12 @@ import { textOf } from './words.ts';
 export async function* scriptLines(input: Readable): AsyncGenerator<string> {
   const decoded = (line: string): string => textOf(Buffer.from(line, 'latin1')).replace(/^\ufeff/, '');
   let rest = '';
+  let isAfterCr = false;
   for await (const chunk of input as AsyncIterable<Buffer>) {
-    // The empty line between the halves of a CRLF is skipped like any other.
-    const lines = chunk.toString('latin1').split(/[\r\n]/);
+    const text = chunk.toString('latin1');
+    // A CRLF ends one line, also if its halves are in two chunks.
+    const lines = (isAfterCr ? text.replace(/^\n/, '') : text).split(/\r\n?|\n/);
+    isAfterCr = text.endsWith('\r');
     lines[0] = rest + lines[0];
     rest = lines.pop()!;
     yield* lines.map(decoded);

@@ -1,7 +1,7 @@
-import { parseArgs } from 'node:util';
 import type { ConnectOptions } from '../../index.ts';
 import { CONNECTION_OPTIONS, CONNECTION_USAGE, connectOptionsOf } from '../connection/options.ts';
 import { hint } from '../hint.ts';
+import { parseOptions } from '../parse-options.ts';
 import { COMMAND_NAMES } from './help.ts';
 
 export const USAGE = `Usage: zab-ensemble shell [host:port,...[/chroot]] [options] [command ...]
@@ -9,13 +9,16 @@ export const USAGE = `Usage: zab-ensemble shell [host:port,...[/chroot]] [option
 A ZooKeeper client like zkCli.sh. Given a command, it runs it and exits; otherwise it reads one
 command per line. Without an address it connects to localhost:2181. "help" lists the commands.
 
+  --continue-on-error
+                      go on after a line that fails, as zkCli does, and exit with the code of the
+                      last command; without it, a script stops at its first failure
   --json              print results and errors as JSON, one line each
   --server ADDRESS    the address, as an option
   --wait              retry a closed port until the timeout, for a server that is starting
 ${CONNECTION_USAGE}
 zkCli's options -server, -timeout, -r and -waitforconnection also work.
 
-Exit codes: 0 success, 1 the last command failed, 2 invalid command line, 127 unknown command.
+Exit codes: 0 success, 1 a command failed, 2 invalid command line, 127 unknown command.
 `;
 
 /** The command line of `zab-ensemble shell`. */
@@ -23,12 +26,14 @@ export interface Invocation {
   readonly servers: string;
   readonly options: ConnectOptions;
   readonly waitsForServer: boolean;
+  readonly continuesOnError: boolean;
   readonly isJson: boolean;
   readonly isHelp: boolean;
   readonly command: readonly string[];
 }
 
 const OPTIONS = {
+  'continue-on-error': { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', short: 'h', default: false },
   server: { type: 'string' },
@@ -74,13 +79,16 @@ export function parseInvocation(given: readonly string[]): Invocation {
     else if (startsCommand(rest)) break;
     else address = rest.shift();
   }
-  const { values } = parseArgs({ args, options: OPTIONS });
+  const { values, positionals, refuseIneffective } = parseOptions(args, OPTIONS);
+  if (positionals.length > 0) throw new Error('the options must precede --');
+  if (rest.length > 0) refuseIneffective(['continue-on-error'], 'on a single command');
   if (address !== undefined && values.server !== undefined)
     throw new Error(`two addresses were given: ${address} and ${values.server}`);
   return {
     servers: address ?? values.server ?? 'localhost:2181',
     options: connectOptionsOf(values),
     waitsForServer: values.wait,
+    continuesOnError: values['continue-on-error'],
     isJson: values.json,
     isHelp: values.help,
     command: rest,

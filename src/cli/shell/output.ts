@@ -65,13 +65,14 @@ export class Output {
 
   readonly warn = (text: string): void => this.#tell(this.isJson ? jsonText({ warning: text }) : `Warning: ${text}`);
 
-  /** `outcome` says what became of the command's writes. */
-  error(error: unknown, outcome?: string): void {
+  /** `outcome` says what became of the command's writes. `line` is the line at which a script stops. */
+  error(error: unknown, outcome?: string, line?: number): void {
     const errors: unknown[] = error instanceof AggregateError ? error.errors : [error];
     const [first] = errors;
     const code = first instanceof TlsError ? first.fault : first instanceof ZabError ? first.code : 'USAGE';
     const message = [...errors.map(errorText), ...(outcome === undefined ? [] : [`Incomplete: ${outcome}`])].join('\n');
-    this.#tell(this.isJson ? jsonText({ error: code, message }) : message);
+    const stop = `\nThe script has stopped at line ${line}. --continue-on-error runs the lines after a failure.`;
+    this.#tell(this.isJson ? jsonText({ error: code, message, line }) : message + (line === undefined ? '' : stop));
   }
 
   /** A terminal would interpret control characters, so they are escaped. A pipe gets the data unchanged. */

@@ -7,7 +7,7 @@ import { callsOf, unlessAborted, Writes } from './calls.ts';
 import { COMMANDS, type CommandName, type ShellCommand } from './commands.ts';
 import { complete } from './completion.ts';
 import { Connection } from './connection.ts';
-import { COMMAND_NAMES, helpLines, unknownCommand } from './help.ts';
+import { COMMAND_NAMES, helpLines, SYNTAXES, unknownCommand } from './help.ts';
 import { scriptLines, Terminal } from './input.ts';
 import { type Invocation, parseInvocation, USAGE } from './invocation.ts';
 import { type CommandResult, Output, type OutputStream } from './output.ts';
@@ -59,6 +59,7 @@ export async function runShell(
 
 class Shell {
   readonly #command: readonly string[];
+  readonly #stopsAtFailure: boolean;
   readonly #version: string;
   readonly #streams: ShellStreams;
   readonly #output: Output;
@@ -71,13 +72,15 @@ class Shell {
   #cancellation = new AbortController();
   #running: Promise<unknown> | undefined;
   #isInterrupted = false;
+  #hasQuit = false;
 
   constructor(
-    { servers, options, waitsForServer, isJson, command }: Invocation,
+    { servers, options, waitsForServer, continuesOnError, isJson, command }: Invocation,
     version: string,
     streams: ShellStreams,
   ) {
     this.#command = command;
+    this.#stopsAtFailure = !continuesOnError && !streams.stdin.isTTY;
     this.#version = version;
     this.#streams = streams;
     this.#output = new Output(streams.stdout, streams.stderr, isJson);
@@ -95,7 +98,7 @@ class Shell {
         complete: (line) => complete(line, this.#connection.session),
         cancel: () => this.#cancellation.abort(),
       });
-      await this.#run(['connect']);
+      await this.#run('connect');
       return await this.#runLines(this.#terminal.lines());
     } finally {
       this.#terminal?.close();
@@ -114,74 +117,88 @@ class Shell {
 
   async #runLines(lines: AsyncIterable<string>): Promise<number> {
     let code: number = EXIT.ok;
+    let number = 0;
     for await (const line of lines) {
+      number++;
       if (this.#isInterrupted) return EXIT.interrupted;
-      const words = wordsOf(line, this.#output.warn);
-      if (words.length === 0) continue;
-      if (words[0].includes('\0')) {
+      if (line.trim() === '') continue;
+      if (/^\s*\S*\0/.test(line)) {
         this.#output.error(new UsageError(`standard input ${NOT_UTF8}`));
         return EXIT.misused;
       }
-      if (words[0] === 'quit' || words[0] === 'exit') break;
       this.#history.push(line);
-      code = await this.#run(words);
-      if (this.#output.isBroken) break;
+      if (line.trimStart().startsWith('#')) continue;
+      const result = await this.#run(line, this.#stopsAtFailure ? number : undefined);
+      if (this.#hasQuit) break;
+      code = result;
+      if (this.#output.isBroken || (this.#stopsAtFailure && code !== EXIT.ok)) break;
     }
     return code;
   }
 
-  /** Runs one command and prints its result. Resolves to the exit code. */
-  #run(words: readonly string[]): Promise<number> {
+  /**
+   * Runs a line, or the words of the command line, and prints the result. Resolves to the exit code. `lineNumber` is
+   * given if a failure ends the script.
+   */
+  #run(command: string | readonly string[], lineNumber?: number): Promise<number> {
     this.#cancellation = new AbortController();
-    const running = this.#runWith(this.#cancellation.signal, words);
+    const running = this.#runWith(this.#cancellation.signal, command, lineNumber);
     this.#running = running;
     return running;
   }
 
-  async #runWith(signal: AbortSignal, [name, ...words]: readonly string[]): Promise<number> {
-    if (!COMMAND_NAMES.includes(name)) {
-      this.#output.error(unknownCommand(name));
-      return EXIT.unknown;
-    }
+  async #runWith(signal: AbortSignal, command: string | readonly string[], lineNumber?: number): Promise<number> {
     const writes = new Writes();
     try {
-      if (name === 'redo') return await this.#runWith(signal, this.#recall(words[0]));
+      const [name, ...words] = typeof command === 'string' ? wordsOf(command) : command;
+      if (!COMMAND_NAMES.includes(name)) {
+        this.#output.error(unknownCommand(name), undefined, lineNumber);
+        return EXIT.unknown;
+      }
+      const args = this.#argumentsOf(name, words);
+      if (name === 'redo') return await this.#runWith(signal, this.#recall(args.words[0]), lineNumber);
+      this.#hasQuit = name === 'quit' || name === 'exit';
+      if (this.#hasQuit) return EXIT.ok;
       const result = Object.hasOwn(COMMANDS, name)
-        ? await this.#runCommand(name as CommandName, words, signal, writes)
-        : await this.#runBuiltin(name, words[0], signal);
+        ? await this.#runCommand(COMMANDS[name as CommandName], args, signal, writes)
+        : await this.#runBuiltin(name, args.words[0], signal);
       await unlessAborted(this.#output.result(result), signal);
       return this.#output.isBroken ? EXIT.failed : EXIT.ok;
     } catch (error) {
       if (signal.aborted) this.#output.error(new ZabError('ABORTED', `Cancelled: ${writes.outcome}`));
-      else this.#output.error(error, writes.applied > 0 ? writes.outcome : undefined);
+      else this.#output.error(error, writes.applied > 0 ? writes.outcome : undefined, lineNumber);
       return signal.aborted ? EXIT.interrupted : EXIT.failed;
     } finally {
       this.#output.progress.end();
     }
   }
 
-  /** The words of an earlier line, which also replaces the `redo` in the history. */
-  #recall(number: string | undefined): string[] {
-    const line = /^\d+$/.test(number ?? '') ? this.#history.slice(0, -1)[Number(number)] : undefined;
-    if (line === undefined) throw new UsageError('Command index out of range');
-    const words = wordsOf(line, this.#output.warn);
-    if (words[0] === 'redo') throw new UsageError('No redoing redos');
-    this.#history[this.#history.length - 1] = line;
-    return words;
-  }
-
-  async #runCommand(
-    name: CommandName,
-    words: readonly string[],
-    signal: AbortSignal,
-    writes: Writes,
-  ): Promise<CommandResult> {
-    const command: ShellCommand = COMMANDS[name];
-    const args = new Arguments(name, command, words);
+  #argumentsOf(name: string, words: readonly string[]): Arguments {
+    const args = new Arguments(name, SYNTAXES[name], words);
     // A session takes the empty path for the root, but in a script it is usually an unset variable.
     if (args.words[0] === '' && name !== 'getEphemerals')
       throw new UsageError(`the first argument of ${name} is empty`);
+    if (this.#command.length > 0 && (name === 'addWatch' || args.has('w')))
+      throw new UsageError('a watch has no effect on a single command: start the shell without one, and type it there');
     for (const warning of args.warnings) this.#output.warn(warning);
+    return args;
+  }
+
+  /** An earlier line, which also replaces the `redo` in the history. */
+  #recall(number: string): string {
+    const line = /^\d+$/.test(number) ? this.#history.slice(0, -1)[Number(number)] : undefined;
+    if (line === undefined) throw new UsageError('Command index out of range');
+    if (wordsOf(line)[0] === 'redo') throw new UsageError('No redoing redos');
+    this.#history[this.#history.length - 1] = line;
+    return line;
+  }
+
+  async #runCommand(
+    command: ShellCommand,
+    args: Arguments,
+    signal: AbortSignal,
+    writes: Writes,
+  ): Promise<CommandResult> {
     const context = {
       session: callsOf(await this.#connection.open(signal), signal, writes),
       watcher: this.#watcher,
@@ -212,6 +229,7 @@ class Shell {
         return { lines: this.#history.slice(from).map((line, i) => `${from + i} - ${line}`), value: this.#history };
       }
       case 'printwatches':
+        if (word !== undefined && word !== 'on' && word !== 'off') throw new UsageError('printwatches on|off');
         if (word !== undefined) this.#printsWatches = word === 'on';
         return {
           lines: word === undefined ? [`printwatches is ${this.#printsWatches ? 'on' : 'off'}`] : [],

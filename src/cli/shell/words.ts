@@ -3,22 +3,22 @@ import { isUtf8 } from 'node:buffer';
 /** An invalid command. The message gives the reason or the correct usage. */
 export class UsageError extends Error {}
 
-/**
- * A quoted or a bare word with the ASCII white space around it, or else a quote that is never closed. As in zkCli, a
- * blank after such a quote starts a bare word if nothing else can.
- */
-const WORD = /[ \t-\r]*(?:"([^"]*)"|'([^']*)'|([^"'][^ \t-\r]*))[ \t-\r]*|["']/g;
+/** A quoted word, or else everything up to the next ASCII white space. */
+const WORD = /(?:"([^"]*)"|'([^']*)')(?![^ \t-\r])|[^ \t-\r]+/g;
 
 /**
- * Splits a line into words as zkCli does. A quote is special only at the start of a word, and there are no escapes. A
- * quote that is never closed is dropped with a warning.
+ * Splits a line into words. As in zkCli, a quote is special only at the start of a word, and there are no escapes.
+ * Throws a {@link UsageError} for a quote that does not enclose a whole word.
  */
-export function wordsOf(line: string, warn: (text: string) => void): string[] {
-  if (line.trim() === '') return [];
-  return [...line.matchAll(WORD)].flatMap(([match, double, single, bare]) => {
-    const word = double ?? single ?? bare;
-    if (word === undefined) warn(`ignored a ${match} that is never closed`);
-    return word ?? [];
+export function wordsOf(line: string): string[] {
+  return [...line.matchAll(WORD)].map(({ 0: word, 1: double, 2: single, index }) => {
+    if (!/^["']/.test(word)) return word;
+    const quoted = double ?? single;
+    if (quoted !== undefined) return quoted;
+    // The word is not repeated, because it might be part of a password.
+    throw new UsageError(
+      `the ${word[0]} in column ${index + 1} is not closed at the end of a word. Write "two words", or 'a "quoted" word'`,
+    );
   });
 }
 

@@ -7,22 +7,9 @@ import { Chance } from '../../../src/testing/index.ts';
 
 const NAMES = ['a', 'a', 'a', 'b', 'b', "o'brien", 'é漢', 'two words', 'q"', 'back\\slash', '-s'];
 const BAD_PATHS = ['a', '/a/', '//a', '/a/../b', '""', '/😀'];
-const DATA = [
-  'x',
-  '{"a":1}',
-  '5"',
-  "it's",
-  '""',
-  "''",
-  '"two words"',
-  `'{"a": "b c"}'`,
-  '"a"b',
-  '-',
-  'a\\ b',
-  '#',
-  '$x',
-];
+const DATA = ['x', '{"a":1}', '5"', "it's", '""', "''", '"two words"', `'{"a": "b c"}'`, '-', 'a\\b', '#', '$x'];
 const CHARACTERS = [...'ab"\'"\'  \t\\{:,=é漢😀\u00a0\u3000\ufeff'];
+const ONE_WORD = /^[ \t]*(?:"[^"]*"|'[^']*'|[^"' \t][^ \t]*)[ \t]*$/;
 const READABLE_ACLS = ['world:anyone:cdrwa', 'world:anyone:awrdc,', 'world:anyone:cdrwa,ip:10.0.0.0/8:r'];
 const RESTRICTED_ACLS = ['world:anyone:ra', 'world:anyone:crw', 'world:anyone:r,auth::cdrwa'];
 const UNREADABLE_ACLS = ['world:anyone:cdwa', 'auth::cdrwa', 'digest:ann:abc=:r', 'world:anyone:'];
@@ -48,22 +35,21 @@ class LineGenerator {
     const limit = (): string => pick('n', 'b', 'N', 'B');
     return pick(
       ...[create, create, create, create, create, set, set, set],
-      () => this.#line('delete', this.#options('', ['v', this.#version()]), [this.#path()], this.#extra()),
+      () => this.#line('delete', this.#options('', ['v', this.#version()]), [this.#path()]),
       () => {
         // Which small batches succeed before a denied one depends on the order of children.
         const size = this.#isRestricted ? '0' : pick('1', '2', '-1');
-        return this.#line('deleteall', this.#options('', ['b', size]), [this.#path()], this.#extra());
+        return this.#line('deleteall', this.#options('', ['b', size]), [this.#path()]);
       },
-      () =>
-        this.#line('setAcl', this.#options('s', ['v', this.#version()]), [this.#path(), this.#acl()], this.#extra()),
+      () => this.#line('setAcl', this.#options('s', ['v', this.#version()]), [this.#path(), this.#acl()]),
       () => this.#line('setAcl', ['-R', ...this.#options('', ['v', this.#version()])], [this.#path(), this.#acl(true)]),
       () => this.#line('get', this.#options('sw'), [this.#path()]),
-      () => this.#line('ls', this.#options('swR'), [pick('/', this.#path())]),
+      () => this.#line('ls', this.#options(pick('sw', 'wR')), [pick('/', this.#path())]),
       () => this.#line(pick('get', 'ls', 'stat'), [], [this.#path()], pick('', 'true', 'watch')),
-      () => this.#line(pick('getAcl', 'getAllChildrenNumber'), [], [this.#path()], this.#extra()),
+      () => this.#line(pick('getAcl', 'getAllChildrenNumber'), [], [this.#path()]),
       () => this.#line('setquota', [`-${limit()} ${pick(-2, 1, 1000, 2000)}`], [this.#path()]),
       () => this.#line(pick('delquota', `delquota -${limit()}`, 'listquota'), [], [this.#knownPath()]),
-      () => pick('addauth digest ann:"p w"', 'set', 'set /a', 'create', 'nonsense /a', '# create /b', 'set /a x -v'),
+      () => pick('addauth digest "ann:p w"', 'set', 'set /a', 'create', 'nonsense /a', '# create /b', 'set /a x -v'),
     )();
   }
 
@@ -77,7 +63,7 @@ class LineGenerator {
     return this.#line('create', options, words.slice(0, this.#chance.pick([1, 3, 3])));
   }
 
-  /** Options go anywhere among the words. `tail` is last, because it can have an open quote or `--`. */
+  /** Options go anywhere among the words. `tail` is last, because it can have `--`. */
   #line(name: string, options: readonly string[], words: readonly string[], tail = ''): string {
     const parts = [...words];
     for (const option of options) parts.splice(this.#chance.below(parts.length + 1), 0, option);
@@ -93,7 +79,6 @@ class LineGenerator {
     if (valued === undefined || this.#chance.chance(0.7)) return options;
     const [name, value] = valued;
     options.push(`-${name}${this.#chance.pick([' ', ' ', '', '='])}${value}`);
-    if (name === 'v' && this.#chance.chance(0.2)) options.push('-v 1');
     return options;
   }
 
@@ -114,9 +99,10 @@ class LineGenerator {
   }
 
   #data(): string {
-    if (this.#chance.chance(0.15)) return this.#chance.pick(['-- -5', '-- -s', '-- --', '-- x -s', '-x']);
+    if (this.#chance.chance(0.15)) return this.#chance.pick(['-- -5', '-- -s', '-- --', '-x']);
     if (this.#chance.chance(0.5)) return this.#chance.pick(DATA);
-    return Array.from({ length: this.#chance.between(1, 8) }, () => this.#chance.pick(CHARACTERS)).join('');
+    const text = Array.from({ length: this.#chance.between(1, 8) }, () => this.#chance.pick(CHARACTERS)).join('');
+    return ONE_WORD.test(text) ? text : this.#data();
   }
 
   #acl(mustBeReadable = false): string {
@@ -127,10 +113,6 @@ class LineGenerator {
 
   #version(): string {
     return this.#chance.pick(['0', '0', '1', '+1', '-1', '02']);
-  }
-
-  #extra(): string {
-    return this.#chance.pick(['', '', '', '7', '/b']);
   }
 }
 

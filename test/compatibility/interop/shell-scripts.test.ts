@@ -23,7 +23,13 @@ const DIFFERENCES: readonly (readonly [script: string, zkCli: string, ours: stri
   ['create /a x junk,world:anyone:r; ls /', '[a]', '[]'],
   ['create /a; create /a/b x; setAcl -R /a world:anyone:a; get /a/b', 'x', ''],
   ['create /a; setquota -n 5 -b 5 /a; ls /', '[a]', '[a, zookeeper]'],
-  ['setquota -n 5 /; ls /', '[]', '[zookeeper]'],
+  ['create /a x; set /a back at noon; get /a', 'back', 'x'],
+  ['create /a x; set /a y 3; get /a', 'y', 'x'],
+  ['create /a x; set -v 0 -v 1 /a y; get /a', 'y', 'x'],
+  ['create /a x; set /a "y; get /a', 'y', 'x'],
+  ['create /a x; set /a "y"z; get /a', 'y', 'x'],
+  ['create /a x; get /a /b', 'x', ''],
+  ['ls -R -s /', '/', ''],
   ['create /a; deleteall /; ls /', '', '[a]'],
   ['create /a x; close; get /a', 'Not connected', 'x'],
 ];
@@ -79,7 +85,7 @@ beforeAll(async () => {
   const java = [...JAVA_FLAGS, '-Dfile.encoding=UTF-8', '-Dstdout.encoding=UTF-8', '-cp', apacheClassPath];
   [theirs, ours] = await Promise.all([
     runScripts('java', [...java, 'org.apache.zookeeper.ZooKeeperMain']),
-    runScripts(process.execPath, [COMMAND, 'shell']),
+    runScripts(process.execPath, [COMMAND, 'shell', '--continue-on-error']),
   ]);
 });
 afterAll(stopServers);

@@ -107,5 +107,5 @@ test('a script of zkCli prints the same', async () => {
     '-server',
   ];
   const theirs = await played(servers[0], 'java', zkCli);
-  expect(await played(servers[1], process.execPath, [COMMAND, 'shell'])).toEqual(theirs);
+  expect(await played(servers[1], process.execPath, [COMMAND, 'shell', '--continue-on-error'])).toEqual(theirs);
 });

@@ -330,13 +330,9 @@ describe('the command line', () => {
   });
 
   test('--strict rejects a file with a misspelt key', async () => {
-    const { file } = await standalone({ sessionRequireClientSaslAuth: true });
+    const { file } = await standalone({ maxClientCnxn: 10 });
     const { code, stdout, stderr } = await run('--strict', file);
-    expect([code, stdout, stderr]).toEqual([
-      2,
-      '',
-      expect.stringContaining('the closest match is sessionRequireClientSASLAuth'),
-    ]);
+    expect([code, stdout, stderr]).toEqual([2, '', expect.stringContaining('the closest match is maxClientCnxns')]);
   });
 
   test('--check reports directories that this user cannot write, and creates nothing', async () => {

@@ -5,7 +5,7 @@ import { showCommand } from '../../../src/cli/files/show.ts';
 import { runSubcommand } from '../../../src/cli/subcommand.ts';
 import { copyCommand, exportCommand, importCommand } from '../../../src/cli/subtree/commands.ts';
 
-const COMMANDS = {
+export const COMMANDS = {
   backup: backupCommand,
   history: historyCommand,
   restore: restoreCommand,

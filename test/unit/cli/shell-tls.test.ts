@@ -32,12 +32,13 @@ test('the shell connects over TLS, with files of each kind', async () => {
   try {
     const passphrase = join(folder, 'passphrase');
     await writeFile(passphrase, 'secret\n');
-    const target = [`localhost:${secureClientPort}`, '--ca', store('ca.pem')];
+    const address = `localhost:${secureClientPort}`;
+    const target = [address, '--ca', store('ca.pem')];
     const ls = ['ls', '/'];
-    const pem = ['--cert', store('server.pem'), '--key', store('server.pem')];
-    const java = ['--cert', store('server.jks'), '--ca', store('trust.p12'), '--passphrase-file', passphrase];
+    const pem = [...target, '--cert', store('server.pem'), '--key', store('server.pem')];
+    const java = [address, '--cert', store('server.jks'), '--ca', store('trust.p12'), '--passphrase-file', passphrase];
     for (const files of [pem, java])
-      expect(await shell([...target, ...files, ...ls])).toMatchObject({ code: 0, stdout: '[zookeeper]\n' });
+      expect(await shell([...files, ...ls])).toMatchObject({ code: 0, stdout: '[zookeeper]\n' });
     const { code, stderr } = await shell([...target, '--json', ...ls]);
     expect([code, JSON.parse(stderr).error]).toEqual([1, 'TLS_CERTIFICATE_REQUIRED']);
     const missing = await shell([...target, '--cert', '/none', ...ls]);

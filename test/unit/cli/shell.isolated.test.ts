@@ -2,13 +2,14 @@ import dns from 'node:dns';
 import { writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { PassThrough, Writable } from 'node:stream';
+import { PassThrough, Readable, Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { Progress } from '../../../src/cli/progress.ts';
 import { Arguments } from '../../../src/cli/shell/arguments.ts';
 import { type Calls, callsOf, Writes } from '../../../src/cli/shell/calls.ts';
 import { COMMANDS } from '../../../src/cli/shell/commands.ts';
+import { scriptLines } from '../../../src/cli/shell/input.ts';
 import { deleteAll, setAclOfTree, walk } from '../../../src/cli/shell/recursive.ts';
 import { runShell } from '../../../src/cli/shell/shell.ts';
 import { wordsOf } from '../../../src/cli/shell/words.ts';
@@ -43,15 +44,15 @@ describe('a line', () => {
   it.each([
     [`  set /a "two words" 'and "more"' ""  x`, ['set', '/a', 'two words', 'and "more"', '', 'x']],
     [`/o'brien {"a":1} 5" a\\ b`, ["/o'brien", '{"a":1}', '5"', 'a\\', 'b']],
-    ['"a"b\tc\u00a0d', ['a', 'b', 'c\u00a0d']],
+    ['"a"\tc\u00a0d', ['a', 'c\u00a0d']],
     ['   ', []],
   ])('%j is split as in zkCli', (line, words) => {
-    expect(wordsOf(line, expect.unreachable)).toEqual(words);
+    expect(wordsOf(line)).toEqual(words);
   });
 
   const set = (line: string): Arguments => new Arguments('set', COMMANDS.set, line.split(' '));
 
-  it.each(['/a -v -1 x -s', '-sv-1 /a x', '/a -v=-1 --s x', '-v -1 -v 2 -s -- /a x'])('set %s has options', (line) => {
+  it.each(['/a -v -1 x -s', '-sv-1 /a x', '/a -v=-1 --s x', '-v -1 -v -1 -s -- /a x'])('set %s has options', (line) => {
     const args = set(line);
     expect([args.words, args.has('s'), args.number('v'), args.number('t')]).toEqual([['/a', 'x'], true, -1, undefined]);
   });
@@ -70,12 +71,6 @@ describe('a line', () => {
     ['/a x -v one', '-v must be an integer, not one'],
   ])('set %s is rejected', (line, message) => {
     expect(() => set(line).number('v')).toThrow(message);
-  });
-
-  it('warns about what it ignores', async () => {
-    const { code, stdout, stderr } = await shell([host], 'create /w\r\nset /w "two words\r\nget /w');
-    expect([code, stdout]).toEqual([0, 'two\n']);
-    expect(stderr).toMatch(/Warning: ignored a " that is never closed\nWarning: ignored an extra argument/);
   });
 });
 
@@ -97,7 +92,10 @@ describe('the command line', () => {
     expect(await run('deleteall', '')).toMatchObject({ code: 1, stderr: 'the first argument of deleteall is empty\n' });
     expect(await run('nonsense')).toMatchObject({ code: 127, stderr: expect.not.stringContaining('mean') });
     expect(await run('--nonsense')).toMatchObject({ code: 2, stderr: expect.not.stringContaining('mean') });
-    expect(await shell([host], 'get /none\nredo 0\nexit\nget /a')).toMatchObject({ code: 1, stdout: '' });
+    expect(await shell([host, '--continue-on-error'], 'get /none\nredo 0\nexit\nget /a')).toMatchObject({
+      code: 1,
+      stdout: '',
+    });
   });
 
   it("accepts zkCli's options", async () => {
@@ -169,6 +167,17 @@ it('takes a quota of -1 to mean none, and rejects a lower one', async () => {
   expect((await session.getData('/zookeeper/quota/limited/zookeeper_limits')).text()).toMatch(/^count=0,bytes=-1/);
 });
 
+it('removes a quota that has only one of its znodes', async () => {
+  await session.createPath('/zookeeper/quota/half/zookeeper_limits');
+  expect(await run('delquota', '/half')).toMatchObject({ code: 0, stdout: '' });
+  expect(await session.exists('/zookeeper/quota/half')).toBeNull();
+});
+
+it('keeps a persistent watch if only the watches on children are removed', async () => {
+  const script = 'create /kept\naddWatch /kept\nls -w /kept\nremovewatches /kept -c\nset /kept x\nsync /';
+  expect((await shell([host], script)).stdout).toContain('NodeDataChanged');
+});
+
 describe('a script', () => {
   it('prints events', async () => {
     const [stdin, stdout] = [new PassThrough(), new Capture()];
@@ -183,6 +192,46 @@ describe('a script', () => {
     expect(stdout.text).toBe(
       'one\n\nWATCHER::\n\nWatchedEvent state:SyncConnected type:NodeDataChanged path:/watched\ntwo\ntwo\n',
     );
+  });
+
+  const MOVE = '# Move it.\r\n\r\nsync /\rcreate /none/new x\ndelete /old\n';
+
+  it('stops at its first failure, and says at which line', async () => {
+    await session.set('/old', 'x');
+    expect(await shell([host], MOVE)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(
+        /^Node does not exist: .*\nThe script has stopped at line 4\. --continue-on-error /,
+      ),
+    });
+    expect(JSON.parse((await shell([host, '--json'], MOVE)).stderr)).toMatchObject({ error: 'NO_NODE', line: 4 });
+    expect(await shell([host], 'craete /new\ndelete /old')).toMatchObject({
+      code: 127,
+      stderr: expect.stringContaining('line 1.'),
+    });
+    expect(await session.exists('/old')).not.toBeNull();
+  });
+
+  it('counts a line once if its CRLF arrives in halves', async () => {
+    const chunks = Readable.from(['a\r', '\nb\r', 'c\n', '\nd'].map((text) => Buffer.from(text)));
+    expect(await Array.fromAsync(scriptLines(chunks))).toEqual(['a', 'b', 'c', '', 'd']);
+  });
+
+  it('continues with the flag, and has the exit code of its last command', async () => {
+    await session.set('/old', 'x');
+    expect(await shell([host, '--continue-on-error'], MOVE)).toMatchObject({
+      code: 0,
+      stderr: 'Node does not exist: /none/new\n',
+    });
+    expect(await session.exists('/old')).toBeNull();
+  });
+
+  it('is not what is typed on a terminal, even if the output is a pipe', async () => {
+    const [stdin, stdout] = [
+      Object.assign(new PassThrough().end('get /none\nget /a\n'), { isTTY: true }),
+      new Capture(),
+    ];
+    expect([await runShell([host], '', { stdin, stdout, stderr: new Capture() }), stdout.text]).toEqual([0, 'one\n']);
   });
 
   it('stops at the first line whose output cannot be written', async () => {
@@ -308,6 +357,7 @@ describe('on a terminal', () => {
     await terminal.type('get /a/', '/a/');
     await terminal.type('\t', 'b');
     await terminal.type('\r', 'not UTF-8', `${host}> `);
+    await terminal.type('get /none\r', 'Node does not exist: /none\n', `${host}> `);
     await terminal.type('close\r', `${host} (closed)> `);
     await terminal.type('exit\r');
     expect(await terminal.ended).toBe(0);

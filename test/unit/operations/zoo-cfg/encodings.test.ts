@@ -110,7 +110,9 @@ describe.each(Object.entries({ ...WIDE, 'Latin-1': latin1 }))(
     test('in the files of the command line', () => {
       const path = file('jaas.conf', encode(jaas('süß')));
       expect(() => credentialsOf([], path)).toThrow(`${path}: it ${NOT_UTF8}`);
-      expect(() => tlsOf({ tls: true, insecure: false, 'passphrase-file': path })).toThrow(`${path}: it ${NOT_UTF8}`);
+      expect(() => tlsOf({ tls: true, insecure: false, ca: path, 'passphrase-file': path })).toThrow(
+        `--passphrase-file ${path}: it ${NOT_UTF8}`,
+      );
     });
   },
 );
