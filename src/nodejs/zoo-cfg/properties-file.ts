@@ -1,7 +1,12 @@
 import { existsSync } from 'node:fs';
 import { ZabError } from '../../base/model/errors.ts';
 import { decodeText, isMisread, isText, NOT_UTF8 } from '../../base/util/text-file.ts';
-import { escapedText, type Property, readProperties } from '../../operations/zoo-cfg/properties.ts';
+import {
+  escapedText,
+  type Property,
+  QUOTED_OR_COMMENTED,
+  readProperties,
+} from '../../operations/zoo-cfg/properties.ts';
 
 /** The text of a configuration file, and its settings. */
 export interface PropertiesFile {
@@ -11,7 +16,7 @@ export interface PropertiesFile {
 
 /**
  * Reads a configuration file as UTF-8. Comments can have any bytes. Throws BAD_OPTIONS for a syntax error, for a setting
- * in another encoding, and for a path that is in use under another name.
+ * in another encoding, and for a path that would not lead to the data.
  */
 export function propertiesFileOf(path: string, bytes: Uint8Array): PropertiesFile {
   const text = decodeText(bytes);
@@ -19,6 +24,7 @@ export function propertiesFileOf(path: string, bytes: Uint8Array): PropertiesFil
     const properties = readProperties(text);
     if (!isText(bytes)) checkEncoding(properties);
     checkPaths(properties, readProperties(Buffer.from(text).toString('latin1')));
+    checkDirectories(properties);
     return { text, properties };
   } catch (cause) {
     throw new ZabError('BAD_OPTIONS', `${path}: ${(cause as Error).message}`, 'not-done', undefined, { cause });
@@ -48,6 +54,16 @@ function checkPaths(typed: readonly Property[], asLatin1: readonly Property[]): 
     const problem = `line ${line}: ${key} is ${value}, but ${former} is in use, which is its name in ISO 8859-1`;
     const kept = escapedText(former.replaceAll('\\', '\\\\'));
     throw new RangeError(`${problem}. Write ${key}=${kept} to keep it, or move it to ${value}`);
+  }
+}
+
+/** Quotation marks and a trailing comment are part of a path, so a server would start empty in a new directory. */
+function checkDirectories(properties: readonly Property[]): void {
+  for (const name of ['dataDir', 'dataLogDir']) {
+    const { value = '', line } = properties.findLast(({ key }) => key === name) ?? {};
+    if (!QUOTED_OR_COMMENTED.test(value) || existsSync(value)) continue;
+    const problem = `line ${line}: ${name}=${value}: no such directory`;
+    throw new RangeError(`${problem}. Quotation marks and a trailing comment are part of the path, so remove them`);
   }
 }
 

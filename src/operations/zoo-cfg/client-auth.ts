@@ -1,9 +1,10 @@
 import type { Id } from '../../base/model/records.ts';
 import { algorithmOf, hashLengthOf } from '../../tree/digest-id.ts';
 import type { ClientAuthSettings, ConfigDraft, Setting } from './draft.ts';
-import { sets, systemFlag } from './flags.ts';
+import { isProtectionOn, sets, systemFlag } from './flags.ts';
 import type { JaasFile } from './jaas.ts';
-import { isTrue, nonEmpty } from './values.ts';
+import { BUILT_IN_PROVIDER } from './protections.ts';
+import { nonEmpty } from './values.ts';
 
 export const newClientAuth = (): ClientAuthSettings => ({
   section: 'Server',
@@ -20,19 +21,12 @@ const superUser =
     options.superUsers = [...superUsers, { scheme, id: nonEmpty(id) }];
   };
 
-/** Schemes that this server always supports. In ZooKeeper, ACLs can use them only if these classes are configured. */
-const BUILT_IN = /^org\.apache\.zookeeper\.server\.auth\.(?:SASL|X509|Digest|IP)AuthenticationProvider$/;
-
 /** The value can also be a JavaScript module, which Apache ZooKeeper ignores with a warning. */
 const authProvider =
   (scheme: string): Setting =>
   (value, { auth }, warn) => {
     if (/\.[cm]?js$/.test(value)) auth.providers.set(scheme, value);
-    else if (!BUILT_IN.test(value)) {
-      warn(
-        'has no effect: it is a Java class. Use the path of a .js module, which becomes the provider of the scheme that the key ends in',
-      );
-    }
+    else if (!BUILT_IN_PROVIDER.test(value)) warn('has no effect: it is a Java class');
   };
 
 const SETTINGS: ReadonlyMap<string, Setting> = new Map([
@@ -49,13 +43,13 @@ const SETTINGS: ReadonlyMap<string, Setting> = new Map([
   ['X509AuthenticationProvider.superUser', superUser('x509')],
   ['superUser', superUser('sasl')],
   ['allowSaslFailedClients', systemFlag(sets('allowSaslFailedClients'))],
-  ['sessionRequireClientSASLAuth', systemFlag((on, { auth }) => void (auth.requiresSasl = on))],
-  ['enforce.auth.enabled', systemFlag((on, { auth }) => void (auth.isEnforced = on))],
+  ['sessionRequireClientSASLAuth', (value, { auth }) => void (auth.requiresSasl = isProtectionOn(value))],
+  ['enforce.auth.enabled', (value, { auth }) => void (auth.isEnforced = isProtectionOn(value))],
   ['enforce.auth.schemes', (value, { auth }) => void (auth.schemes = value.split(',').map((scheme) => scheme.trim()))],
   [
     'requireKerberosConfig',
     (value) => {
-      if (isTrue(value)) throw new RangeError('Kerberos is not supported');
+      if (isProtectionOn(value)) throw new RangeError('Kerberos is not supported');
     },
   ],
 ] satisfies [string, Setting][]);

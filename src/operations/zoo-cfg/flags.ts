@@ -24,7 +24,13 @@ export const refusedIf =
     if (on === refused) throw new RangeError(why);
   };
 
-const MEANS_OFF = /^(?:false|no|off|0|)$/i;
+export const MEANS_OFF = /^(?:false|no|off|0|)$/i;
+
+/** The value of a system property that turns a protection on. ZooKeeper would take a value such as `yes` for false. */
+export function isProtectionOn(value: string): boolean {
+  if (!isTrue(value) && !MEANS_OFF.test(value)) throw new RangeError('must be true or false');
+  return isTrue(value);
+}
 
 /** True only for the word true, in upper or lower case, as Java's `Boolean.parseBoolean`. */
 export const systemFlag =

@@ -1,4 +1,7 @@
-/** Keys of ZooKeeper 3.8 to 3.10 that have no effect here, grouped by reason. A trailing `*` is a wildcard. */
+/**
+ * Keys of ZooKeeper 3.8 to 3.10 that have no effect here, grouped by reason. A trailing `*` is a wildcard. It must not
+ * cover a key that restricts access, because it would hide a misspelling of that key.
+ */
 const KEYS_BY_REASON: Readonly<Record<string, string>> = {
   "one event loop does the work of ZooKeeper's threads": `nio.* commitProcessor.* quorum.cnxn.threads.size jvm.pause.* learner.asyncSending
     learner.closeSocketAsync leader.closeSocketAsync forward_learner_requests_to_commit_processor_disabled
@@ -12,7 +15,7 @@ const KEYS_BY_REASON: Readonly<Record<string, string>> = {
   'connections are limited only by maxClientCnxns and maxCnxns':
     'connectionMaxTokens connectionToken* connectionFreezeTime connectionD* connection_throttle_*',
   'Node.js handles the connections': `serverCnxnFactory clientPortListenBacklog tcpKeepAlive clientTcpKeepAlive netty.* advancedFlowControlEnabled
-    outstandingHandshake.limit leader.nodelay follower.nodelay`,
+    outstandingHandshake.limit leader.nodelay follower.nodelay admin.httpVersion`,
   'tickTime, initLimit and syncLimit determine these timeouts': `cnxTimeout quorumCnxnTimeoutMs connectToLearnerMasterLimit maxTimeToWaitForEpoch
     leader.maxTimeToWaitForEpoch fastleader.* observer.reconnectDelayMs observer.election.DelayMs
     leaderConnectDelayDuringRetryMs`,
@@ -25,15 +28,20 @@ const KEYS_BY_REASON: Readonly<Record<string, string>> = {
   'snapshots have the format of ZooKeeper 3.8': 'serializeLastProcessedZxid.enabled',
   'a new log file starts at each snapshot and after 64 MiB': 'txnLogSizeLimitInKb',
   'these statistics are not collected': 'pathStats.* leader.ackLoggingFrequency',
-  'metrics are served on demand over HTTP': 'metricsProvider.*',
+  'metrics are served on demand over HTTP': `metricsProvider.numWorkerThreads metricsProvider.maxQueueSize
+    metricsProvider.workerShutdownTimeoutMs metricsProvider.httpVersion metricsProvider.httpsPort metricsProvider.ssl.*`,
   '--audit-log or the option audit sets the destination of the audit log': 'audit.*',
   'JMX is not supported': 'jmx.*',
   'there is no message tracker': 'messageTracker.*',
   'Kerberos is not supported': 'kerberos.* security.auth_to_local server.principal server.realm kinit',
-  'this authentication provider is not supported': 'ensembleAuthName letAnySaslUserDoX IPAuthenticationProvider.*',
-  'servers authenticate to each other with passwords, not Kerberos': 'quorum.auth.*',
+  'this authentication provider is not supported':
+    'ensembleAuthName letAnySaslUserDoX IPAuthenticationProvider.usexforwardedfor',
+  'servers authenticate to each other with passwords, not Kerberos': 'quorum.auth.kerberos.servicePrincipal',
+  'the key that names the section ends in saslLoginContext':
+    'quorum.auth.learner.loginContext quorum.auth.server.loginContext',
+  'ZooKeeper has no such key either': 'requireClientAuthScheme',
+  'the reply to a multiRead has a fixed limit': 'multiRead.*',
   'the TLS handshake timeout is 10 s': 'ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis',
-  'a client with a certificate is identified by its subject': 'ssl.authProvider',
   'Node.js decides which algorithms are allowed': 'fips-mode',
   'a server has one address': 'multiAddress.*',
   'at most 10,000 containers are deleted at a time, and those that never had a child are not deleted':

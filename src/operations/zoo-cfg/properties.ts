@@ -10,6 +10,9 @@ export interface Property {
   readonly lastLine: number;
 }
 
+/** A value with quotation marks or a trailing comment, which in this format are part of it. */
+export const QUOTED_OR_COMMENTED = /^["']|\s#/;
+
 /** A line that is no comment, and has a `\u` that is no escape, as in `C:\users`. */
 const BAD_ESCAPE = /^(?!\s*[#!])(?:[^\\]|\\[^u]|\\u[\da-fA-F]{4})*\\u(?![\da-fA-F]{4})/;
 

@@ -9,6 +9,7 @@ import { CLIENT_AUTH_KEYS, clientAuthSetting } from './client-auth.ts';
 import type { Setting } from './draft.ts';
 import { type Flag, onlyIf, sets } from './flags.ts';
 import { reasonWithoutEffect } from './no-effect.ts';
+import { QUOTED_OR_COMMENTED } from './properties.ts';
 import { SYSTEM_PROPERTIES } from './system-properties.ts';
 import { TLS_KEYS, tlsSetting } from './tls-settings.ts';
 import { hours, nonEmpty, trueOrFalse } from './values.ts';
@@ -38,7 +39,8 @@ const directory =
   (option: 'dataDir' | 'dataLogDir'): Setting =>
   (value, { options }, warn) => {
     options[option] = nonEmpty(value);
-    if (/^["']|\s#/.test(value)) warn('is used verbatim: quotation marks and trailing comments are part of the path');
+    if (QUOTED_OR_COMMENTED.test(value))
+      warn('is used verbatim: quotation marks and trailing comments are part of the path');
     else if (!/^(?:\.{0,2}\/|[A-Za-z]:[\\/])/.test(value))
       warn('is relative to the working directory. Prepend ./ if that is intended');
   };

@@ -2,7 +2,7 @@ import { parseWord } from '../../server/client-port/four-letter.ts';
 import { NODE_SETTINGS } from '../../server/options/settings.ts';
 import { ALGORITHM_RULE, algorithmOf, hashLengthOf } from '../../tree/digest-id.ts';
 import type { KeysOf, Setting } from './draft.ts';
-import { systemFlag as flag, onlyIf, refusedIf, sets } from './flags.ts';
+import { systemFlag as flag, MEANS_OFF, onlyIf, refusedIf, sets } from './flags.ts';
 import { nonEmpty, systemNumber } from './values.ts';
 
 /*
@@ -11,7 +11,6 @@ import { nonEmpty, systemNumber } from './values.ts';
  * where the author probably meant something else.
  */
 
-const MEANS_OFF = /^(?:false|no|off|0|)$/i;
 const MEANS_ON = /^(?:true|yes|on|1|)$/i;
 
 /** In ZooKeeper only the word no turns it off. Here it is always on. */
@@ -104,6 +103,8 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ],
   // Accepted without a warning, because it makes no visible difference.
   ['preAllocSize', () => {}],
+  // Any value but true is a lost protection.
+  ['DigestAuthenticationProvider.enabled', () => {}],
   // Errors: the file relies on a feature that does not exist here.
   ['emulate353TTLNodes', flag(refusedIf(true, 'the TTL znodes of ZooKeeper 3.5.3 are not supported'))],
   ['client.portUnification', flag(sets('clientPortUnification'))],
@@ -115,7 +116,6 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ['forceSync', unlessNo('a change is always on disk before it is acknowledged')],
   ['leaderServes', unlessNo('the leader serves clients too')],
   ['observer.syncEnabled', flag(onlyIf(true, 'an observer always writes its log and its snapshots'))],
-  ['DigestAuthenticationProvider.enabled', flag(onlyIf(true, 'digest authentication is always enabled'))],
   ['audit.enable', flag((on, { options }) => void (options.audit = on))],
   [
     'snapshot.trust.empty',

@@ -1,6 +1,7 @@
 import { opensslName } from './cipher-suites.ts';
 import type { Setting, TlsSettings, TlsVersion } from './draft.ts';
-import { isTrue, nonEmpty } from './values.ts';
+import { isProtectionOn } from './flags.ts';
+import { nonEmpty } from './values.ts';
 
 type TlsSetter = (value: string, settings: TlsSettings, warn: (text: string) => void) => void;
 
@@ -57,26 +58,45 @@ const clientAuth: TlsSetter = (value, settings) => {
 };
 
 const revocation: TlsSetter = (value) => {
-  if (isTrue(value)) throw new RangeError('is not supported: certificate revocation is not checked');
+  if (isProtectionOn(value)) throw new RangeError('is not supported: certificate revocation is not checked');
 };
 
 const foreign: TlsSetter = () => {
   throw new RangeError('is a Java class, which this server cannot run');
 };
 
+/** A key of ZooKeeper that has no effect here. Its default causes no warning. */
+const ignored =
+  (why: string, standard = ''): TlsSetter =>
+  (value, _, warn) => {
+    if (value !== '' && value.toLowerCase() !== standard) warn(`has no effect: ${why}`);
+  };
+
+/** A store of ZooKeeper 3.10 for one direction. */
+const ignoredStore = (direction: string, name: 'keyStore' | 'trustStore'): [string, TlsSetter][] =>
+  store(name).map(([key]) => [`${direction}.${key}`, ignored(`one ${name} serves both directions`)]);
+
 /** By the part of the key after its prefix. */
 const KEYS = new Map<string, TlsSetter>([
   ...store('keyStore'),
   ...store('trustStore'),
+  ...ignoredStore('client', 'keyStore'),
+  ...ignoredStore('server', 'trustStore'),
   ['clientAuth', clientAuth],
-  ['hostnameVerification', (value, settings) => void (settings.hostnameVerification = isTrue(value))],
-  ['clientHostnameVerification', (value, settings) => void (settings.clientHostnameVerification = isTrue(value))],
+  ['hostnameVerification', (value, settings) => void (settings.hostnameVerification = isProtectionOn(value))],
+  [
+    'clientHostnameVerification',
+    (value, settings) => void (settings.clientHostnameVerification = isProtectionOn(value)),
+  ],
   ['protocol', versions('protocol')],
   ['enabledProtocols', versions('enabledProtocols')],
   ['ciphersuites', (value, settings) => void (settings.ciphers = suites(value))],
   ['crl', revocation],
   ['ocsp', revocation],
   ['context.supplier.class', foreign],
+  ['authProvider', ignored('a client with a certificate is identified by its subject', 'x509')],
+  ['sslProvider', ignored('Node.js provides TLS', 'jdk')],
+  ['allowReverseDnsLookup', ignored('addresses are never looked up to verify a certificate', 'false')],
 ]);
 
 /** The setting of a key `ssl.*`; undefined for a key that ZooKeeper does not know. */

@@ -8,6 +8,7 @@ import { finishAdmin, newAdminSettings } from './admin-settings.ts';
 import { finishClientAuth, newClientAuth } from './client-auth.ts';
 import type { ConfigDraft, ZooCfgOptions } from './draft.ts';
 import { type Property, readProperties } from './properties.ts';
+import { looksProtective, lostProtection } from './protections.ts';
 import { NO_QUORUM_SASL, quorumSaslProblems } from './quorum-sasl.ts';
 import { closestKey, settingOf } from './settings.ts';
 
@@ -93,8 +94,8 @@ const MAX_ID_WITH_TTLS = 254;
  * that only warn, open ports). A file with at most one server line describes a standalone server.
  *
  * A key is an error if ignoring it would make the server weaker than the file specifies (Kerberos, revocation checks, a
- * UDP election). Unknown keys and other keys without effect produce a warning. Throws a ZabError with code BAD_OPTIONS
- * whose message has one line per error, with the line number, key, value and rule.
+ * misspelt key for TLS). Other unknown keys and keys without effect produce a warning. Throws a ZabError with code
+ * BAD_OPTIONS whose message has one line per error, with the line number, key, value and rule.
  */
 export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext = {}): ZooCfg {
   const found = new Diagnostics();
@@ -118,13 +119,21 @@ export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext =
   const members = new MemberLines();
   const properties = propertiesOf(text, '', found);
   const isDynamic = properties.some(({ key }) => key === 'dynamicConfigFile');
+  const keys = new Set(properties.map(({ key }) => key));
   for (const property of properties) {
-    if (!MemberLines.has(property.key)) applySetting(property, draft, found);
+    if (!MemberLines.has(property.key)) applySetting(property, draft, keys, found);
     else if (isDynamic) found.check(property, () => refuse('must be in the file that dynamicConfigFile names'));
     else found.check(property, () => members.add(property.key, property.value));
   }
   if (isDynamic) applyDynamicFile(dynamicText, members, found);
+  // A misspelt key has an error of its own.
+  if (!properties.some(({ key, value }) => key === 'dataDir' || (value !== '' && meantKey(key) === 'dataDir')))
+    found.errors.push('dataDir: must be set');
   finish(draft, members, myid, found);
+  for (const property of properties) {
+    const loss = lostProtection(property.key, property.value, { draft, keys });
+    if (loss !== undefined) found.check(property, () => refuse(loss));
+  }
   if (found.errors.length > 0) throw new ZabError('BAD_OPTIONS', found.errors.join('\n'));
   const { options, autocreate, tls, sasl, auth, admin } = draft;
   return { options: options as ZooCfgOptions, warnings: found.warnings, autocreate, tls, sasl, auth, admin };
@@ -152,22 +161,45 @@ function propertiesOf(text: string, file: string, found: Diagnostics): LocatedPr
   return [...last.values()];
 }
 
-function applySetting(property: LocatedProperty, draft: ConfigDraft, found: Diagnostics): void {
-  const setting = settingOf(property.key);
-  const meant = withoutPrefix(property.key);
-  if (setting === undefined && meant !== property.key && settingOf(meant) !== undefined) {
-    return found.warn(
-      property,
-      `has no effect: ZooKeeper adds the prefix ${PREFIX} to the keys of this file itself, so write ${meant}`,
-    );
-  }
-  if (setting === undefined) {
-    // A line without a value might be the continuation of a secret, so its key is not shown.
-    const meant = property.value === '' ? undefined : closestKey(property.key);
-    const match = meant === undefined ? '' : `; the closest match is ${meant}`;
-    return found.warn(property, `is unknown and has no effect${match}`);
-  }
-  found.check(property, () => setting(property.value, draft, (text) => found.warn(property, text)));
+function applySetting(
+  property: LocatedProperty,
+  draft: ConfigDraft,
+  keys: ReadonlySet<string>,
+  found: Diagnostics,
+): void {
+  const { key, value } = property;
+  const setting = settingOf(key);
+  if (setting !== undefined)
+    return found.check(property, () => setting(value, draft, (text) => found.warn(property, text)));
+  // A line without a value might be the continuation of a secret, so its key is not shown.
+  const meant = value === '' ? undefined : meantKey(key);
+  const problem = unknownKeyProblem(key, meant);
+  // Without its members, each server would run alone and accept writes of its own.
+  const isEssential =
+    meant !== undefined && !keys.has(meant) && /^(?:dataDir|dynamicConfigFile|server\.\d+)$/.test(meant);
+  if (isEssential) found.errors.push(`${shown(property)} ${problem}`);
+  else if (!FOREIGN_COMMENT.test(key) && looksProtective(key, value, meant))
+    found.errors.push(`${shown(property)} ${problem}. It might be meant to restrict access, so correct or remove it`);
+  else found.warn(property, problem);
+}
+
+/** The start of a line that was meant as a comment, in the syntax of other formats. */
+const FOREIGN_COMMENT = /^[;/]/;
+
+/** The known key that `key` stands for, or probably does. */
+function meantKey(key: string): string | undefined {
+  if (FOREIGN_COMMENT.test(key)) return undefined;
+  const bare = withoutPrefix(key);
+  if (settingOf(bare) !== undefined) return bare;
+  return MemberLines.has(bare.toLowerCase()) ? bare.toLowerCase() : closestKey(bare);
+}
+
+function unknownKeyProblem(key: string, meant: string | undefined): string {
+  if (meant === undefined) return 'is unknown and has no effect';
+  if (meant === withoutPrefix(key))
+    return `has no effect: ZooKeeper adds the prefix ${PREFIX} to the keys of this file itself, so write ${meant}`;
+  if (meant.toLowerCase() === key.toLowerCase()) return `has no effect: keys are case-sensitive, so write ${meant}`;
+  return `is unknown and has no effect; the closest match is ${meant}`;
 }
 
 function applyDynamicFile(text: string | undefined, members: MemberLines, found: Diagnostics): void {
@@ -186,7 +218,6 @@ function applyDynamicFile(text: string | undefined, members: MemberLines, found:
 
 function finish(draft: ConfigDraft, members: MemberLines, myid: string | undefined, found: Diagnostics): void {
   const { options } = draft;
-  if (options.dataDir === undefined) found.errors.push('dataDir: must be set');
   if (options.minSessionTimeout !== undefined && options.maxSessionTimeout !== undefined) {
     if (options.minSessionTimeout > options.maxSessionTimeout)
       found.errors.push('minSessionTimeout: must not exceed maxSessionTimeout');
@@ -236,7 +267,7 @@ function applyServers(draft: ConfigDraft, members: MemberLines, myid: string | u
   options.servers = servers;
   options.id = own ?? (options.standalone ? servers[0].id : undefined);
   if (options.id === undefined) {
-    if (myid === undefined)
+    if (myid === undefined && options.dataDir !== undefined)
       found.errors.push('myid: the file does not exist in dataDir. It must contain the id of this server');
     return;
   }

@@ -70,10 +70,9 @@ test('a custom scheme is a module', async () => {
   writeFileSync(join(dir, 'token.mjs'), 'export default { authenticate: (credential) => String(credential) };');
   const { options } = await read([`authProvider.token=${join(dir, 'token.mjs')}`]);
   expect(options.authProviders?.token.authenticate(new Uint8Array([97]), { address: '' })).toBe('97');
-  const { options: none, warnings } = await read(['authProvider.token=com.example.TokenProvider']);
+  const { options: none } = await read([]);
   // With `thread`, even an empty object would be refused.
   expect(none.authProviders).toBeUndefined();
-  expect(warnings).toEqual([expect.stringContaining('has no effect: it is a Java class')]);
 });
 
 test.each<[what: string, lines: readonly string[], jaas: string | undefined, message: string]>([

@@ -32,7 +32,7 @@ const TAKEN = `admin.enableServer=true admin.serverAddress=127.0.0.1 admin.serve
   quorum.auth.server.saslLoginContext=QuorumServer audit.enable=true
   X509AuthenticationProvider.superUser=CN=x superUser=x superUser.1=y enforce.auth.schemes=sasl sasl.serverconfig=Server
   authProvider.2=org.apache.zookeeper.server.auth.SASLAuthenticationProvider SASLAuthenticationProvider.superPassword=x
-  allowSaslFailedClients=true`;
+  allowSaslFailedClients=true ssl.authProvider=x509 ssl.sslProvider=JDK ssl.quorum.allowReverseDnsLookup=false`;
 
 /** These behave differently than in ZooKeeper, or have no effect, and cause a warning. */
 const WARNED = `observerMasterPort=2191 txnLogSizeLimitInKb=1000 maxResponseCacheSize=100
@@ -55,9 +55,10 @@ const WARNED = `observerMasterPort=2191 txnLogSizeLimitInKb=1000 maxResponseCach
   forward_learner_requests_to_commit_processor_disabled=true maxTimeToWaitForEpoch=2000 leader.maxTimeToWaitForEpoch=2000
   connectToLearnerMasterLimit=5 leaderServes=no cnxTimeout=3 quorumCnxnTimeoutMs=100 tcpKeepAlive=true
   clientTcpKeepAlive=true observer.reconnectDelayMs=100 observer.election.DelayMs=100
-  localSessionsEnabled=true localSessionsUpgradingEnabled=true DigestAuthenticationProvider.enabled=false
-  ensembleAuthName=x
-  authProvider.1=org.example.Provider authProvider.sasl=org.example.Provider kerberos.removeHostFromPrincipal=true
+  localSessionsEnabled=true localSessionsUpgradingEnabled=true
+  ensembleAuthName=x multiRead.maxOps=10 multiRead.maxResponseBytes=1000 admin.httpVersion=11 metricsProvider.httpVersion=11
+  ssl.sslProvider=OPENSSL ssl.allowReverseDnsLookup=true ssl.quorum.client.keyStore.location=/x ssl.server.trustStore.type=PEM
+  kerberos.removeHostFromPrincipal=true
   kerberos.removeRealmFromPrincipal=true kerberos.canonicalizeHostNames=true multiAddress.enabled=true
   multiAddress.reachabilityCheckTimeoutMs=100 multiAddress.reachabilityCheckEnabled=true
   follower.skipLearnerRequestToNextProcessor=true forceSync=no jute.maxbuffer.extrasize=2000000 nio.numSelectorThreads=2
@@ -80,7 +81,8 @@ const REFUSED = `secureClientPortAddress=127.0.0.1 emulate353TTLNodes=true elect
   DigestAuthenticationProvider.digestAlg=CRC32 sessionRequireClientSASLAuth=true enforce.auth.enabled=true
   ssl.ciphersuites=x ssl.context.supplier.class=x ssl.crl=true ssl.ocsp=true ssl.clientAuth=yes
   ssl.keyStore.type=BCFKS ssl.trustStore.type=crt ssl.protocol=TLSv1.1 oraclePath=/x quorum.auth.enableSasl=true
-  quorum.auth.learnerRequireSasl=true quorum.auth.serverRequireSasl=true dynamicConfigFile=/x`;
+  quorum.auth.learnerRequireSasl=true quorum.auth.serverRequireSasl=true dynamicConfigFile=/x
+  DigestAuthenticationProvider.enabled=false authProvider.1=org.example.Provider authProvider.sasl=org.example.Provider`;
 
 const words = (text: string): string[] => text.split(/\s+/);
 const SERVERS = 'server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n';

@@ -72,7 +72,7 @@ test.each([
   'jute.maxbuffer=5000',
   'tickTime=100',
   'emulate353TTLNodes=true',
-  'sslQuorum=true',
+  'sslQuorum=false',
 ])('zookeeper.%s has no effect in the file', (line) => {
   const { options, warnings } = read(`zookeeper.${line}`);
   expect(options).toEqual(read('').options);

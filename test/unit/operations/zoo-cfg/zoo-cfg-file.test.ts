@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { findDirectories } from '../../../../src/cli/files/directories.ts';
 import { configFromZooCfg } from '../../../../src/index.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 
@@ -23,6 +24,21 @@ test('reads myid in the data directory', async () => {
   expect(options).toMatchObject({ id: 3, dataDir: folder, standalone: false });
   expect(options.servers).toHaveLength(3);
   expect(warnings).toEqual([]);
+});
+
+test('refuses a directory with a comment or quotation marks, unless it exists under that name', async () => {
+  const path = await file('zoo.cfg', `dataDir=${folder}/data # main\n`);
+  await expect(configFromZooCfg(path)).rejects.toThrow(`line 1: dataDir=${folder}/data # main: no such directory`);
+  const quoted = await file('quoted.cfg', `dataDir=${folder}\ndataLogDir="${folder}"\n`);
+  await expect(configFromZooCfg(quoted)).rejects.toThrow('line 2: dataLogDir=');
+  await mkdir(join(folder, 'data # main'));
+  expect((await configFromZooCfg(path)).options.dataDir).toBe(`${folder}/data # main`);
+});
+
+test('the commands that read files name a dataDir in the wrong case', async () => {
+  await expect(findDirectories(await file('zoo.cfg', `datadir=${folder}\n`))).rejects.toThrow(
+    'line 1: datadir has no effect: keys are case-sensitive, so write dataDir',
+  );
 });
 
 test('reads the dynamic file', async () => {

@@ -369,9 +369,9 @@ describe('invalid values', () => {
 
 describe('warnings', () => {
   test.each([
-    ['tickTIme=2000', 'line 4: tickTIme is unknown and has no effect; the closest match is tickTime'],
+    ['tickTIme=2000', 'line 4: tickTIme has no effect: keys are case-sensitive, so write tickTime'],
     [
-      'enforce.auth.enable=true',
+      'enforce.auth.enable=false',
       'line 4: enforce.auth.enable is unknown and has no effect; the closest match is enforce.auth.enabled',
     ],
     ['toString=1', 'line 4: toString is unknown and has no effect'],
