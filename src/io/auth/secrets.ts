@@ -40,7 +40,7 @@ export function secretsOf(option: string, value: SecretOption): string[] {
 }
 
 /** Why `secret` is no secret at all, as the predicate of a sentence. `names` are public, such as a fleet's name. */
-function placeholderIn(secret: string, names: readonly string[]): string | undefined {
+export function placeholderIn(secret: string, names: readonly string[]): string | undefined {
   const text = secret.trim().replace(/^(["'])(.*)\1$/, '$2');
   if (text === '') return 'is blank';
   if (/^#\s/.test(text) && !text.includes('\n')) return 'looks like a comment';
@@ -49,17 +49,21 @@ function placeholderIn(secret: string, names: readonly string[]): string | undef
   return isPlaceholder && !RANDOM_PART.test(text) ? 'looks like a placeholder' : undefined;
 }
 
-const entryOf = (option: string, secrets: readonly string[], index: number): string =>
-  secrets.length > 1 ? `entry ${index + 1} of option ${option}` : `option ${option}`;
+function weaknessOf(secret: string): string | undefined {
+  if (secret.length < MIN_LENGTH) return `has fewer than ${MIN_LENGTH} characters`;
+  if (COMMON_WORD.test(secret) && !RANDOM_PART.test(secret)) return 'has a common word and no random part';
+  const isRepeated = secret.repeat(2).indexOf(secret, 1) < secret.length;
+  const isRegular = isRepeated || SEQUENCE.test(secret) || new Set(secret).size < MIN_DISTINCT;
+  return isRegular ? 'follows a pattern' : undefined;
+}
 
-/** A clause about the first of the secrets that is a placeholder. Any of them admits its holder, so one is enough. */
-export function placeholderAmong(
-  option: string,
-  secrets: readonly string[],
-  names: readonly string[] = [],
-): string | undefined {
-  const index = secrets.findIndex((secret) => placeholderIn(secret, names) !== undefined);
-  return index < 0 ? undefined : `${entryOf(option, secrets, index)} ${placeholderIn(secrets[index], names)}`;
+/** A clause about each of the secrets that can be guessed. Any of them admits its holder, so one is too many. */
+export function weakAmong(option: string, secrets: readonly string[], names: readonly string[] = []): string[] {
+  return secrets.flatMap((secret, index) => {
+    const weakness = placeholderIn(secret, names) ?? weaknessOf(secret.trim());
+    const entry = secrets.length > 1 ? `entry ${index + 1} of ` : '';
+    return weakness === undefined ? [] : `${entry}option ${option} ${weakness}`;
+  });
 }
 
 /** Warns about each secret that can be guessed. `names` are public words, such as the name of the fleet. */
@@ -69,17 +73,6 @@ export function warnIfWeak(
   logger: Logger,
   names: readonly string[] = [],
 ): void {
-  secrets.forEach((secret, index) => {
-    const weakness = placeholderIn(secret, names) ?? weaknessOf(secret.trim());
-    if (weakness !== undefined)
-      logger('warn', `${entryOf(option, secrets, index)} ${weakness}, so it can be guessed. ${HOW_TO_MAKE_SECRET}`);
-  });
-}
-
-function weaknessOf(secret: string): string | undefined {
-  if (secret.length < MIN_LENGTH) return `has fewer than ${MIN_LENGTH} characters`;
-  if (COMMON_WORD.test(secret) && !RANDOM_PART.test(secret)) return 'has a common word and no random part';
-  const isRepeated = secret.repeat(2).indexOf(secret, 1) < secret.length;
-  const isRegular = isRepeated || SEQUENCE.test(secret) || new Set(secret).size < MIN_DISTINCT;
-  return isRegular ? 'follows a pattern' : undefined;
+  for (const clause of weakAmong(option, secrets, names))
+    logger('warn', `${clause}, so it can be guessed. ${HOW_TO_MAKE_SECRET}`);
 }

@@ -4,7 +4,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import { refuseIneffective } from '../../base/validation/rules.ts';
 import { badOption, optionError } from '../../base/validation/values.ts';
 import { loggerOf } from '../../client/session/logging.ts';
-import { secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
+import { placeholderIn, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
 import { PORTS_PER_INSTANCE } from '../membership/instance-address.ts';
 import { secretGap } from './credentials.ts';
 import type { ResolvedFleet } from './fleet.ts';
@@ -119,11 +119,12 @@ const covers = (a: string, b: string): boolean => a === b || a === '::' || (a ==
 
 /** Rejects a fleet that other applications or its own clients could join. */
 export function checkFleetSecret(options: FleetOptions, fleet: ResolvedFleet): void {
-  const gap = secretGap(options, fleet);
-  if (options.name === undefined && gap !== undefined)
+  // A short secret still tells two applications apart.
+  const isCommon = fleet.secrets.some((secret) => placeholderIn(secret, [fleet.name]) !== undefined);
+  if (options.name === undefined && isCommon)
     throw optionError(
       'name',
-      `required, because ${gap}, so two applications could merge their data. Choose a name. A fleet that already has data keeps it with name: '${fleet.name}'`,
+      `required, because ${secretGap(options, fleet)}, so two applications could merge their data. Choose a name. A fleet that already has data keeps it with name: '${fleet.name}'`,
     );
   const clientSecrets = options.clientSecret === undefined ? [] : secretsOf('clientSecret', options.clientSecret);
   if (clientSecrets.some((client) => fleet.secrets.some((member) => member.trim() === client.trim())))

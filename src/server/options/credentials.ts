@@ -1,6 +1,6 @@
 import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
 import { orElse } from '../../base/util/exceptions.ts';
-import { placeholderAmong, secretsOf } from '../../io/auth/secrets.ts';
+import { secretsOf, weakAmong } from '../../io/auth/secrets.ts';
 import type { QuorumSecurity } from '../../seams/quorum-security.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import type { FleetSettings, ResolvedFleet } from './fleet.ts';
@@ -20,7 +20,7 @@ export function clientGap({ clientSecret, enforceAuthSchemes, saslUsers }: Optio
   const isEnforced = Boolean(enforceAuthSchemes?.length) && !enforceAuthSchemes?.includes('digest');
   if (clientSecret === undefined && !isEnforced) return NO_CLIENT_SECRET;
   const secrets = clientSecret === undefined ? [] : secretsOf('clientSecret', clientSecret);
-  return placeholderAmong('clientSecret', secrets) ?? placeholderAmong('saslUsers', Object.values(saslUsers ?? {}));
+  return weakAmong('clientSecret', secrets).at(0) ?? weakAmong('saslUsers', Object.values(saslUsers ?? {})).at(0);
 }
 
 export const secureClientGap = (options: Options): string | undefined =>
@@ -41,7 +41,7 @@ export function memberGap(options: QuorumSecurity): string | undefined {
       : 'option quorumTls does not require a certificate, because of clientAuth or portUnification';
   const { password, users = { password }, learnerRequireSasl = true, serverRequireSasl } = quorumSasl;
   if (!(serverRequireSasl ?? learnerRequireSasl)) return 'option quorumSasl.serverRequireSasl is false';
-  return placeholderAmong('quorumSasl', Object.values(users));
+  return weakAmong('quorumSasl', Object.values(users)).at(0);
 }
 
 /** The gap of the three ports of an instance. */
@@ -50,7 +50,7 @@ export function instanceGap(options: FleetSettings & QuorumSecurity, fleet: Reso
 }
 
 export const secretGap = ({ secret }: FleetSettings, { name, secrets }: ResolvedFleet): string | undefined =>
-  secret === undefined ? 'option secret is not set' : placeholderAmong('secret', secrets, [name]);
+  secret === undefined ? 'option secret is not set' : weakAmong('secret', secrets, [name]).at(0);
 
 /** Whether the only client port is one that requires a client certificate. */
 export const needsCertificate = ({ clientPort, clientTls }: Options): boolean =>

@@ -70,7 +70,7 @@ export function resolveFleet(settings: FleetSettings, logger: Logger): ResolvedF
   const defaultPort = integerOption('port', settings.port ?? DEFAULTS.fleet.port, 1, MAX_PORT);
   const { voters, replaceAfter } = valuesOf(FLEET_SETTINGS, settings);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
-  if (secret !== undefined) warnIfWeak('secret', secrets, logger, [name]);
+  if (secret !== undefined && !isLoopback(widestHostOf(settings, slots))) warnIfWeak('secret', secrets, logger, [name]);
   return {
     discover,
     name,
@@ -83,6 +83,10 @@ export function resolveFleet(settings: FleetSettings, logger: Logger): ResolvedF
     stableAfter: Math.min(replaceAfter, MAX_STABLE_AFTER),
   };
 }
+
+/** An address beyond loopback on which the instance might listen, or else one on loopback. */
+export const widestHostOf = ({ listenHost }: FleetSettings, slots: readonly Slot[]): string =>
+  listenHost ?? slots.map(({ host = '::' }) => host).find((host) => !isLoopback(host)) ?? '127.0.0.1';
 
 function listed(list: string | readonly string[], port: number): readonly Address[] {
   try {

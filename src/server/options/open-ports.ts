@@ -16,7 +16,7 @@ import {
   secureClientGap,
   trustsPublicCas,
 } from './credentials.ts';
-import type { ResolvedFleet } from './fleet.ts';
+import { type ResolvedFleet, widestHostOf } from './fleet.ts';
 import { DEFAULTS } from './settings.ts';
 import { hasModule } from './thread.ts';
 import type { AnyOptions } from './ways-to-start.ts';
@@ -44,7 +44,7 @@ export const memberPorts = (host: string, security: QuorumSecurity): Ports => ({
 
 export const instancePorts = (options: FleetOptions, fleet: ResolvedFleet): Ports => ({
   name: "the fleet's ports",
-  host: options.listenHost ?? fleet.slots.map(({ host = '::' }) => host).find((one) => !isLoopback(one)) ?? LOOPBACK,
+  host: widestHostOf(options, fleet.slots),
   gap: instanceGap(options, fleet),
   remedy: `set host: '${LOOPBACK}' if all instances share a machine, or else give each the same random secret (a fleet that already runs without one must first deploy insecure: true, see docs/operations/security.md#rotate-the-secret)`,
 });
@@ -109,7 +109,13 @@ export function checkOpenPorts(options: AnyOptions, given: AnyOptions, forServer
     if (options[address] === given[address]) continue;
     // A node that other machines reach, or one that was meant to have credentials, probably has remote clients.
     const gap = gapOf(options);
-    if (gap !== NO_CLIENT_SECRET || !isLoopback(forServers?.host ?? LOOPBACK))
+    const [hasCredentials, isReached] = [gap !== NO_CLIENT_SECRET, !isLoopback(forServers?.host ?? LOOPBACK)];
+    // If both hold, a rolling deployment must stop at its first node, and not take the port from all those clients.
+    if (hasCredentials && isReached) {
+      const remedy = `replace it with a random one, or set ${address}: '${LOOPBACK}'`;
+      throw refusalOf({ name, host: DEFAULTS.clientHost, gap, remedy });
+    }
+    if (hasCredentials || isReached)
       logger('warn', `${name} listens only on ${LOOPBACK}, because ${gap}. If that is intended, set ${address}`);
   }
 }

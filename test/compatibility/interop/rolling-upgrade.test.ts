@@ -142,7 +142,7 @@ describe.concurrent('a fleet of processes under load', () => {
   const RELEASED = buildOf(PREVIOUS.commit);
   const OLDER = buildOf(TOO_OLD.commit);
   const CURRENT = pathToFileURL(join(ROOT, 'dist/index.js')).href;
-  const [OLD, NEW] = ['a', 'b'].map((digit) => digit.repeat(64));
+  const [OLD, NEW] = ['6b1e94d07c3fa2589d40e7b1c6a83f25', 'd27c05f8e93a41b6a0f4c81e5d397b62'];
 
   // An empty instance needs the status of the others, and one with data does not.
   test('upgrades and rolls back on empty disks', () =>
@@ -185,21 +185,30 @@ describe.concurrent('a fleet of processes under load', () => {
   });
 
   // The steps of docs/operations/security.md#rotate-the-secret.
-  test('upgrades beyond loopback without a secret, and then rotates to a secret', async () => {
-    const name = 'shop';
-    const steps = async (fleet: RollingFleet): Promise<void> => {
-      await fleet.roll(CURRENT, { name, insecure: true });
-      // The name is the secret of a fleet without one, so both rotations take the same steps.
-      for (const [old, next] of some([[name, OLD]], [[OLD, NEW]])) {
-        const during = { name, insecure: old === name };
-        await fleet.roll(CURRENT, { ...during, secret: [old, next] });
-        await fleet.logged('every instance accepts all secrets of this instance');
-        await fleet.roll(CURRENT, { ...during, secret: [next, old] });
-        await fleet.logged('every instance uses the first secret');
-        await fleet.roll(CURRENT, { name, secret: next });
-        await fleet.refuses(CURRENT, { ...during, secret: old }, 'different name or secret');
-      }
-    };
-    await RollingFleet.run(RELEASED, { name, insecure: true }, steps, await networkNamespace());
-  });
+  test.each(some([undefined], ['1234']))(
+    'upgrades beyond loopback with the secret %s, and rotates it',
+    async (secret) => {
+      const name = 'shop';
+      // The name is the secret of a fleet without one, so all rotations take the same steps.
+      const weak = secret ?? name;
+      const steps = async (fleet: RollingFleet): Promise<void> => {
+        if (secret === undefined) await fleet.roll(CURRENT, { name, insecure: true });
+        for (const [old, next] of some([[weak, OLD]], secret === undefined ? [[OLD, NEW]] : [])) {
+          const during = { name, insecure: old === weak };
+          await fleet.roll(CURRENT, { ...during, secret: [old, next] });
+          await fleet.logged('every instance accepts all secrets of this instance');
+          await fleet.roll(CURRENT, { ...during, secret: [next, old] });
+          await fleet.logged('every instance uses the first secret');
+          await fleet.roll(CURRENT, { name, secret: next });
+          await fleet.refuses(CURRENT, { ...during, secret: old }, 'different name or secret');
+        }
+      };
+      await RollingFleet.run(
+        RELEASED,
+        { name, secret, insecure: secret === undefined },
+        steps,
+        await networkNamespace(),
+      );
+    },
+  );
 });

@@ -8,7 +8,7 @@ const node = await createEnsembleNode({
   discover,
   voters: Number(voters),
   dataDir,
-  secret: 'a secret for hosts that nobody else reaches',
+  secret: '6b1e94d07c3fa2589d40e7b1c6a83f25',
   logger: lineLogger(),
 });
 

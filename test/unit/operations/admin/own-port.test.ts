@@ -91,7 +91,7 @@ test('a node that has failed is not ready', async () => {
 });
 
 test('neither ACLs, a client secret nor the four-letter words hide anything from the application', async () => {
-  const clientSecret = '0123456789abcdef'.repeat(4);
+  const clientSecret = '6b1e94d07c3fa2589d40e7b1c6a83f25';
   await using ensemble = await createTestEnsemble({ size: 1, observers: 1, clientSecret, fourLetterWords: [] });
   const observer = ensemble.node(2);
   await putMail(observer);

@@ -6,7 +6,7 @@ const GOOD = 'f3a9c1d07be2486591c0de77a4b35e18';
 
 function resolve(settings: Partial<Parameters<typeof resolveFleet>[0]>) {
   const warnings: string[] = [];
-  const options = { name: 'shop-of-the-company', discover: '127.0.0.1', ...settings };
+  const options = { name: 'shop-of-the-company', discover: 'app', ...settings };
   return { ...resolveFleet(options, (_, text) => warnings.push(text)), warnings };
 }
 

@@ -42,6 +42,11 @@ test.each([
   'your-secret-here',
   ' \n',
   'shop',
+  '1234',
+  'x',
+  'f3a9c1d07be2486',
+  '0'.repeat(64),
+  'my-very-long-secret-value',
 ])('%j is no secret, in any position', (placeholder) => {
   expect(() => fleet({ secret: placeholder })).toThrow('because option secret');
   expect(() => fleet({ secret: [GOOD, placeholder] })).toThrow('because entry 2 of option secret');
@@ -65,6 +70,11 @@ test.each([
   expect(fleet(options).warnings).toEqual([]);
 });
 
+test.each([{ discover: '127.0.0.1' }, { listenHost: '::1' }, { host: '127.0.0.1', name: undefined }])(
+  'a short secret works quietly on loopback (%#)',
+  (options) => expect(fleet({ secret: 'dev', ...options }).warnings).toEqual([]),
+);
+
 test.each([{ discover: '127.0.0.1:2880,10.0.0.2:2883' }, { discover: () => ['127.0.0.1'] }])(
   'a fleet that can listen elsewhere needs one (%#)',
   (options) => expect(() => fleet(options)).toThrow('option secret is not set'),
@@ -87,6 +97,7 @@ test.each([
   [{ quorumSasl: { ...SASL, serverRequireSasl: false } }, 'serverRequireSasl is false'],
   [{ quorumSasl: { ...SASL, learnerRequireSasl: false } }, 'serverRequireSasl is false'],
   [{ quorumSasl: { ...SASL, password: 'undefined' } }, 'looks like a placeholder'],
+  [{ quorumSasl: { ...SASL, password: '1234' } }, 'option quorumSasl has fewer than 16 characters'],
   [{ quorumSasl: { ...SASL, users: { member: GOOD, old: '$OLD' } } }, 'looks like a placeholder'],
 ])('a member whose credentials admit others is refused, unless that is intended (%#)', (options, text) => {
   expect(() => member(options)).toThrow(text);
@@ -123,6 +134,17 @@ test('a node on a network says that its client port is local, unless clientHost 
   const options = { secret: GOOD, clientPort: 2181 };
   expect(fleet(options).warnings).toEqual([expect.stringMatching(/^clientPort listens only on 127.*clientSecret/)]);
   expect(fleet({ ...options, clientHost: '127.0.0.1' }).warnings).toEqual([]);
+});
+
+test.each([
+  [{ clientSecret: '1234' }, 'option clientSecret has fewer'],
+  [{ saslUsers: { alice: GOOD, bob: '1234' }, enforceAuthSchemes: ['sasl'] }, 'entry 2 of option saslUsers has fewer'],
+])('a weak credential of clients opens no port, and stops a deployment (%#)', (credentials, cause) => {
+  const options = { clientPort: 2181, ...credentials };
+  expect(member(options, '127.0.0.1').resolved.port.plain.host).toBe('127.0.0.1');
+  expect(() => member({ ...options, clientHost: '::' }, '127.0.0.1')).toThrow(cause);
+  expect(() => fleet({ ...options, secret: GOOD })).toThrow(`clientPort on all addresses, because ${cause}`);
+  expect(() => fleet({ ...options, secret: GOOD, clientHost: '127.0.0.1' })).not.toThrow();
 });
 
 test('the options of a zoo.cfg name all open ports in one warning, and none if they are closed', () => {
