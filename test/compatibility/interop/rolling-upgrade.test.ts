@@ -185,7 +185,7 @@ describe.concurrent('a fleet of processes under load', () => {
   });
 
   // The steps of docs/operations/security.md#rotate-the-secret.
-  test.each(some([undefined], ['1234']))(
+  test.each(some<string | undefined>([undefined], ['1234']))(
     'upgrades beyond loopback with the secret %s, and rotates it',
     async (secret) => {
       const name = 'shop';

@@ -128,6 +128,7 @@ export const LEFT_OUT: readonly { readonly what: string; readonly why: string }[
     what: 'a getEphemerals of the prefix "/" with a NUL',
     why: 'the space that Java trims off has control characters in it',
   },
+  { what: 'a quota on the root', why: 'it ends a server of 3.8.0; ours answers -8, as ZooKeeper does since 3.9.7' },
   { what: 'quotas that are none', why: 'a server of 3.8.0 ends when it comes to count with one' },
   {
     what: 'limits set where there are statistics already',
