@@ -3,6 +3,7 @@ import { orElse } from '../../base/util/exceptions.ts';
 import { secretsOf, weakAmong } from '../../io/auth/secrets.ts';
 import type { QuorumSecurity } from '../../seams/quorum-security.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
+import { digestIdBy } from '../../tree/digest-id.ts';
 import type { FleetSettings, ResolvedFleet } from './fleet.ts';
 
 /*
@@ -15,12 +16,28 @@ type Options = Partial<EnsembleNodeOptions>;
 export const NO_CLIENT_SECRET = 'option clientSecret is not set';
 
 /** The gap of a client port or admin port that asks for no certificate. */
-export function clientGap({ clientSecret, enforceAuthSchemes, saslUsers }: Options): string | undefined {
+export function clientGap({ clientSecret, enforceAuthSchemes, saslUsers, superDigest }: Options): string | undefined {
   // The scheme `digest` accepts any name.
   const isEnforced = Boolean(enforceAuthSchemes?.length) && !enforceAuthSchemes?.includes('digest');
   if (clientSecret === undefined && !isEnforced) return NO_CLIENT_SECRET;
   const secrets = clientSecret === undefined ? [] : secretsOf('clientSecret', clientSecret);
-  return weakAmong('clientSecret', secrets).at(0) ?? weakAmong('saslUsers', Object.values(saslUsers ?? {})).at(0);
+  return (
+    weakAmong('clientSecret', secrets).at(0) ??
+    weakAmong('saslUsers', Object.values(saslUsers ?? {})).at(0) ??
+    (isEnforced ? undefined : superGap(superDigest))
+  );
+}
+
+/** The passwords of examples and of unset variables. A digest shows nothing else about its password. */
+const COMMON_PASSWORDS = ',undefined,null,1234,12345,123456,admin,changeme,password,secret,test,zookeeper'.split(',');
+
+/** The super user is admitted without the client secret. */
+function superGap(superDigest = ''): string | undefined {
+  const [user] = superDigest.split(':');
+  const isCommon =
+    user !== '' &&
+    [user, ...COMMON_PASSWORDS].some((password) => digestIdBy(undefined, `${user}:${password}`) === superDigest);
+  return isCommon ? 'option superDigest has a common password' : undefined;
 }
 
 export const secureClientGap = (options: Options): string | undefined =>

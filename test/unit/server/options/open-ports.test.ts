@@ -1,5 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { digestId } from '../../../../src/index.ts';
 import { NODE_JS } from '../../../../src/nodejs/platform.ts';
 import { planInstance, planMember } from '../../../../src/server/options/plan.ts';
 import { Authority } from '../../io/tls/certificates.ts';
@@ -110,6 +111,7 @@ test.each([
   [{ enforceAuthSchemes: ['digest'] }, '127.0.0.1'],
   [{ saslUsers: { alice: GOOD }, enforceAuthSchemes: ['sasl'] }, '::'],
   [{ clientSecret: GOOD }, '::'],
+  [{ clientSecret: GOOD, superDigest: digestId(`super:${GOOD}`) }, '::'],
   [{ insecure: true }, '::'],
 ])('with %j the client port listens on %s, quietly', (options, host) => {
   const { resolved, warnings } = member({ clientPort: 2181, ...options }, '127.0.0.1');
@@ -138,6 +140,10 @@ test('a node on a network says that its client port is local, unless clientHost 
 
 test.each([
   [{ clientSecret: '1234' }, 'option clientSecret has fewer'],
+  [
+    { clientSecret: GOOD.toUpperCase(), superDigest: digestId('super:undefined') },
+    'option superDigest has a common password',
+  ],
   [{ saslUsers: { alice: GOOD, bob: '1234' }, enforceAuthSchemes: ['sasl'] }, 'entry 2 of option saslUsers has fewer'],
 ])('a weak credential of clients opens no port, and stops a deployment (%#)', (credentials, cause) => {
   const options = { clientPort: 2181, ...credentials };
