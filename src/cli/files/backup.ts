@@ -89,9 +89,12 @@ export const restoreCommand: Subcommand<typeof RESTORE_OPTIONS> = {
   usage: RESTORE_USAGE,
   options: RESTORE_OPTIONS,
   words: [2, 2],
-  async run({ words: [source, place], values }, output) {
-    if (isUrl(place)) return restoreRunning(resolve(source), place, values, output);
-    if (values.force) throw new UsageError('--force has no effect on a restore into a directory');
+  async run({ words: [source, place], values, refuseIneffective }, output) {
+    if (isUrl(place)) {
+      refuseIneffective(['file-mode'], 'on a restore into a running ensemble');
+      return restoreRunning(resolve(source), place, values, output);
+    }
+    refuseIneffective(['force', 'secret-file', 'auth', 'timeout'], 'on a restore into a directory');
     const { dataDir, dataLogDir, fileMode: key } = await findDirectories(place);
     const fileMode = modeOf(values, key);
     const restored = await restore(resolve(source), dataDir, { dataLogDir, fileMode, onProgress: progressOn(output) });
@@ -110,7 +113,7 @@ async function restoreRunning(
   output: Output,
 ): Promise<number> {
   const timeout = Number(values.timeout);
-  if (!(timeout >= 0)) throw new UsageError(`--timeout must be a number of ms, not ${values.timeout}`);
+  if (!/^\d+$/.test(values.timeout)) throw new UsageError(`--timeout must be a number of ms, not ${values.timeout}`);
   const secret = secretOf(values['secret-file'], false, process.env);
   // An ensemble that requires no authentication accepts any digest.
   const given = [secret && `secret ${secret}`, values.auth?.replace(':', ' ')].flatMap((identity) => identity || []);

@@ -66,7 +66,9 @@ ${EXITS}.
 `,
   options: EXPORT_OPTIONS,
   words: [2, 2],
-  async run({ words: [place, path], values }, output) {
+  async run({ words: [place, path], values, refuseIneffective }, output) {
+    if ((values.output ?? '-') === '-') refuseIneffective(['file-mode'], 'without --output FILE');
+    if (!isAddress(place)) refuseIneffective(Object.keys(CONNECTION_OPTIONS), `on files, and ${place} is no address`);
     const fileMode = fileModeOf(values['file-mode']);
     const subtree = await readSource(sourceOf(place, path, values), output);
     const chunks = exportChunks(subtree);
@@ -126,11 +128,15 @@ ${EXITS}, 130 interrupted.
 `,
   options: COPY_OPTIONS,
   words: [3, 4],
-  async run({ words: [place, path, ...rest], values }, output) {
+  async run({ words: [place, path, ...rest], values, refuseIneffective }, output) {
     const isSameEnsemble = rest.length === 1 && rest[0].startsWith('/') && isAddress(place);
     const [address, newPath = path] = isSameEnsemble ? [place, ...rest] : rest;
     const [source, options] = [sourceOf(place, path, values), importOptionsOf(values)];
     const connection = targetConnectionOf(values) ?? source.connection;
+    if (!isAddress(place) && connection !== source.connection) {
+      const unused = Object.keys(CONNECTION_OPTIONS).filter((name) => name !== 'timeout' || 'target-timeout' in values);
+      refuseIneffective(unused, `on files, and the target gets only the options with the prefix "${TARGET_PREFIX}"`);
+    }
     checkTarget(address, newPath);
     if (options.deletes && address === place && path !== newPath && isWithin(path, newPath))
       throw new UsageError(`--delete would remove the source ${path}, which is under ${newPath}`);

@@ -44,7 +44,8 @@ describe('round trips', () => {
   });
 
   it('exports the same znodes from files, a server and a chroot', async () => {
-    const znodesOf = async (...args: string[]) => JSON.parse((await run('export', ...args, ...SUPER)).stdout).znodes;
+    const znodesOf = async (source: string, path: string) =>
+      JSON.parse((await run('export', source, path, ...(source === dataDir ? [] : SUPER))).stdout).znodes;
     const znodes = await znodesOf(address, '/variety');
     expect(await znodesOf(dataDir, '/variety')).toEqual(znodes);
     const relative = znodes.map((znode) => ({ ...znode, path: znode.path.slice('/variety'.length) || '/' }));

@@ -135,6 +135,14 @@ describe('a subcommand', () => {
     ['import DIR/x HOST --overwrite --keep-existing', 'exclude each other'],
     ['backup DIR DIR/x --file-mode 0640x', '--file-mode must'],
     ['restore DIR/x DIR/y --force', '--force has no effect'],
+    ['restore DIR/x DIR/y --auth digest:a:b', '--auth has no effect on a restore into a directory'],
+    ['restore DIR/x DIR/y --secret-file DIR/groups', '--secret-file has no effect'],
+    ['restore DIR/x DIR/y --timeout 5', '--timeout has no effect'],
+    ['restore DIR/x http://HOST --file-mode 0640', '--file-mode has no effect'],
+    ['restore DIR/x http://HOST --timeout 1e3', '--timeout must be a number of ms'],
+    ['export HOST /a --file-mode 0640', '--file-mode has no effect without --output FILE'],
+    ['export DIR /a --auth digest:a:b', '--auth has no effect on files'],
+    ['copy DIR /a HOST --auth digest:a:b --target-read-only', '--auth has no effect on files'],
   ])('%s is refused', expectRefusal);
 });
 
