@@ -46,13 +46,13 @@ A fleet is founded from one such directory. Static members each need one before 
 
 Into a running ensemble, which needs the option admin.restore: replaces its whole state. The URLs are
 those of admin ports, among which it finds the leader. A name stands for all its addresses.
-It refuses a backup that names another fleet.
+A fleet takes only a backup that names it, and other ensembles only one that names no fleet.
 
   --file-mode MODE    the mode of new files, such as 0640; the default is fileMode in zoo.cfg, or 0600
   --secret-file FILE  the client secret, in the first line (default: the variable ZAB_CLIENT_SECRET)
   --auth digest:USER:PASSWORD
                       a super user, if ACLs restrict any znode
-  --force             restore a running ensemble from the backup of another fleet
+  --force             restore a running ensemble from any backup, whichever fleet it names
   --timeout MS        how long to look for the leader (default 60000)
   --json              print JSON
 

@@ -25,7 +25,7 @@ export interface LiveRestore {
   readonly identities: string[];
   /** How long to look for a leader, in ms. */
   readonly timeout: number;
-  /** Whether the backup may be that of another fleet. */
+  /** Whether the backup may name another fleet than the target's, or none. */
   readonly force: boolean;
 }
 

@@ -34,7 +34,7 @@ const audit = ({ host, caller }: HttpExchange, result: AuditEntry['result']): vo
 
 /**
  * The command that replaces the state of the ensemble with the snapshot in the request body. Its status codes are those
- * of ZooKeeper 3.9, and 422 for the backup of another fleet. Nothing changes until the whole snapshot has been read and
+ * of ZooKeeper 3.9, and 422 for a backup of another origin. Nothing changes until the whole snapshot has been read and
  * validated.
  */
 class RestoreCommand {
@@ -131,10 +131,10 @@ class RestoreCommand {
 /** Why a backup is not for this ensemble, unless it is forced. The parameter `file` can name one that has no label. */
 function foreignBackup(tree: ZnodeTree, { url: { searchParams }, host }: HttpExchange): string | undefined {
   const origin = originIn(tree) ?? parseBackupName(searchParams.get('file') ?? '')?.origin;
-  if (origin === undefined || origin.fleet === host.fleet?.name || searchParams.get('force') === 'true')
-    return undefined;
+  if (origin?.fleet === host.fleet?.name || searchParams.get('force') === 'true') return undefined;
+  const source = origin === undefined ? 'names no fleet' : `is of the fleet ${origin.fleet}`;
   const target = host.fleet === undefined ? 'not a fleet' : `the fleet ${host.fleet.name}`;
-  return `The backup is of the fleet ${origin.fleet}, but this ensemble is ${target}. Nothing was changed. To restore it anyway, pass --force (over HTTP, ?force=true)`;
+  return `The backup ${source}, but this ensemble is ${target}. Nothing was changed. To restore it anyway, pass --force (over HTTP, ?force=true)`;
 }
 
 /** The maximum snapshot size, in bytes. Paths and data take as much heap space as file space. */

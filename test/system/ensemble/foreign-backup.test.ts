@@ -104,7 +104,25 @@ test('the name of a file counts only if the file has no label', async () => {
   expect((await run('restore', unlabelled, urlOf(shop))).stderr).toEqual(refusal('blog', 'the fleet shop'));
   expect(await run('restore', await download(shop, name), urlOf(shop))).toMatchObject({ code: 0 });
   copyFileSync(unlabelled, `${unlabelled}.renamed`);
-  expect(await run('restore', `${unlabelled}.renamed`, urlOf(shop))).toMatchObject({ code: 0 });
+  expect(await run('restore', `${unlabelled}.renamed`, urlOf(shop))).toMatchObject({ code: 1 });
+  copyFileSync(unlabelled, unlabelled.replace('backup.blog', 'backup.shop'));
+  expect(await run('restore', unlabelled.replace('backup.blog', 'backup.shop'), urlOf(shop))).toMatchObject({
+    code: 0,
+  });
+  await getsDataOf(shop, 'single');
+});
+
+test('a backup that names no fleet must be forced on a fleet, but not on a single server', async () => {
+  await using single = await start(undefined);
+  await using shop = await start('shop');
+  const file = await download(single);
+  const error = expect.stringContaining('names no fleet, but this ensemble is the fleet shop. Nothing was changed');
+  expect(await post(shop, file)).toEqual({ status: 422, error });
+  expect(await run('restore', file, urlOf(shop))).toEqual({ code: 1, stdout: '', stderr: error });
+  await shop.sync();
+  expect(ownerOf(shop)).toBe('shop');
+  expect(await run('restore', file, urlOf(single))).toMatchObject({ code: 0 });
+  expect(await run('restore', '--force', file, urlOf(shop))).toMatchObject({ code: 0 });
   await getsDataOf(shop, 'single');
 });
 
