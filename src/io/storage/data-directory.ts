@@ -35,6 +35,7 @@ import { discard, install, writeSnapshot } from './snapshots.ts';
 import { SpaceKeeper } from './space-keeper.ts';
 import { run, type Steps } from './steps.ts';
 import { StorageQueue } from './storage-queue.ts';
+import { refuseUnfinishedRestore } from './unfinished-restore.ts';
 import { type ConfigMark, checkEpochs, endingAt } from './watermark.ts';
 import { WatermarkWriter } from './watermark-writer.ts';
 
@@ -170,6 +171,7 @@ export class DataDirectory implements Store {
       this.#configuredDirs = configuredDirs;
       this.#dirs = storeDirsOf(configuredDirs);
       const { snapshots, logs } = this.#dirs;
+      for (const directory of new Set([snapshots, logs])) yield* refuseUnfinishedRestore(disk, directory);
       for (const directory of new Set([dataDir, dataLogDir])) yield* disk.syncDir(directory);
       for (const directory of new Set([snapshots, logs])) yield* removeLeftovers(disk, directory);
       for (const directory of new Set([dataDir, dataLogDir])) yield* this.#checkId(directory);

@@ -35,6 +35,8 @@ export const IDENTITY_FILE = 'zab-ensemble.identity';
 export const WATERMARK_FILE = 'zab-ensemble.watermark';
 /** Next to the snapshots, from a quarantine until the next synchronisation. */
 export const WAIT_FILE = 'zab-ensemble.wait';
+/** Next to the snapshots, while an operator's restore is in progress. */
+export const RESTORING_FILE = 'zab-ensemble.restoring';
 
 export interface SnapshotFile {
   readonly path: string;

@@ -62,7 +62,7 @@ export async function backup(dataDir: string, target: string, options: BackupOpt
   return runToCompletion(options.clock, save(dataDir, target, { ...options, moment }), options.signal);
 }
 
-const SERVER_FILE = /^(?:log\.[\da-f]+|(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|watermark))$/;
+const SERVER_FILE = /^(?:log\.[\da-f]+|(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|watermark|restoring))$/;
 
 /** Whether the snapshots in a directory with these entries belong to a log. */
 export const isServerDirectory = (directory: string, names: readonly string[]): boolean =>

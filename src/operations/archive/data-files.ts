@@ -17,6 +17,7 @@ import { ownsRecordedLog, readLogId, readMarker } from '../../io/storage/log-dir
 import { isMarker } from '../../io/storage/quarantine.ts';
 import { isSnappy } from '../../io/storage/snappy.ts';
 import type { Steps } from '../../io/storage/steps.ts';
+import { refuseUnfinishedRestore } from '../../io/storage/unfinished-restore.ts';
 import { readWatermark, type Watermark } from '../../io/storage/watermark.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { FileSystem } from '../../seams/file-system.ts';
@@ -112,6 +113,7 @@ export function* findFiles(
   const disk = new Disk(options.fs, false, options.gunzip);
   if ((yield* namesIfDirectory(disk, snapshots)) === undefined)
     throw badArgument(`${dataDir} is not a ZooKeeper data directory: ${snapshots} does not exist`);
+  yield* refuseUnfinishedRestore(disk, snapshots);
   // Read before listing the files, which a running server keeps extending.
   const watermark = yield* readWatermark(disk, snapshots);
   const marker = (yield* disk.readdir(snapshots)).find(marksReplacement);

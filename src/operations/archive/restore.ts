@@ -2,7 +2,7 @@ import type Long from 'long';
 import { counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { Disk } from '../../io/storage/disk.ts';
-import { parentDirOf, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../../io/storage/layout.ts';
+import { parentDirOf, RESTORING_FILE, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../../io/storage/layout.ts';
 import { openDirs, storeDirsOf } from '../../io/storage/placement.ts';
 import { type Steps, step } from '../../io/storage/steps.ts';
 import { EMPTY_WATERMARK, encodeSlot, SLOT_BYTES } from '../../io/storage/watermark.ts';
@@ -31,8 +31,10 @@ export function restore(source: string, dataDir: string, options: ArchiveOptions
 
 /** What the data directory of a server that has never run can contain. */
 const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.(?:lock.*|session)|.*\.cfg(?:\..*)?)$/;
-/** What the `version-2` of such a server can contain, including what an interrupted restore leaves. */
+/** What the `version-2` of such a server can contain, including a snapshot that was being written. */
 const NO_HISTORY = /^(?:lost\+found|tmp\.[\da-f]+)$/;
+/** The same beside the marker of an unfinished restore. A server that has run there has left other files too. */
+const UNFINISHED = /^(?:lost\+found|(?:tmp|snapshot)\.[\da-f]+|zab-ensemble\.(?:restoring|watermark(?:\.tmp)?))$/;
 
 function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<Backup> {
   checkPaths({ source, dataDir }, options);
@@ -40,15 +42,20 @@ function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<B
   const disk = new Disk(options.fs, true, options.gunzip);
   const reading = yield* findSource(disk, source, { ...options, dataLogDir: undefined });
   for (const directory of new Set([dataDir, dataLogDir])) yield* requireEmpty(disk, directory, NO_DATA);
-  return yield* putState(source, reading, dataDir, options);
+  return yield* putState(source, reading, dataDir, options, 'manual');
 }
 
-/** Writes the state that `reading` returns into a data directory without a history. `source` names it. */
+/**
+ * Writes the state that `reading` returns into a data directory without a history. `source` names it. A manual restore
+ * marks the directory until it has succeeded, so that no server starts there. An automatic one must not: the next start
+ * repeats it.
+ */
 export function* putState(
   source: string,
   reading: Steps<ReadState>,
   dataDir: string,
   options: ArchiveOptions,
+  kind: 'manual' | 'automatic',
 ): Steps<Backup> {
   const { dataLogDir = dataDir, clock } = options;
   const disk = new Disk(options.fs, true, options.gunzip);
@@ -58,7 +65,14 @@ export function* putState(
       unlocks.push(yield* disk.lock(`${directory}/zab-ensemble.lock`, { waiting() {}, lost() {} }));
     });
     const { snapshots, logs } = storeDirsOf(configured);
-    for (const directory of new Set([snapshots, logs])) yield* requireEmpty(disk, directory, NO_HISTORY);
+    const marker = `${snapshots}/${RESTORING_FILE}`;
+    const isRepeated = kind === 'manual' && (yield* disk.size(marker)) >= 0;
+    yield* requireEmpty(disk, snapshots, isRepeated ? UNFINISHED : NO_HISTORY);
+    if (logs !== snapshots) yield* requireEmpty(disk, logs, NO_HISTORY);
+    // The marker precedes the reading, which takes most of the time and the memory.
+    if (kind === 'manual') yield* disk.touch(marker);
+    for (const name of yield* disk.readdir(snapshots))
+      if (name !== RESTORING_FILE && name !== 'lost+found') yield* disk.remove(`${snapshots}/${name}`);
     // The new ensemble must not derive the same epoch from the clock as one that has just stopped.
     yield* step((done) => clock.setTimer(EPOCH_TIME - (clock.wall() % EPOCH_TIME), () => done(null)));
     let restored!: Backup;
@@ -70,6 +84,7 @@ export function* putState(
     }
     const { file, zxid } = yield* store(disk, snapshots, restoring());
     yield* writeWatermark(disk, snapshots, zxid);
+    yield* disk.remove(marker);
     return { ...restored, file };
   } finally {
     for (const unlock of unlocks) yield* unlock;
@@ -128,8 +143,7 @@ function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<Rea
 }
 
 function* requireEmpty(disk: Disk, directory: string, allowed: RegExp): Steps<void> {
-  if ((yield* disk.size(directory)) < 0) return;
-  const found = (yield* disk.readdir(directory)).filter((name) => !allowed.test(name)).sort();
+  const found = (yield* disk.namesIn(directory)).filter((name) => !allowed.test(name)).sort();
   if (found.length === 0) return;
   const more = found.length > 3 ? ` and ${found.length - 3} more` : '';
   throw badArgument(`${directory} is not empty: it holds ${found.slice(0, 3).join(', ')}${more}`);

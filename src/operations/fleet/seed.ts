@@ -5,6 +5,7 @@ import type { Disk } from '../../io/storage/disk.ts';
 import { identityIn } from '../../io/storage/ensemble-files.ts';
 import { IDENTITY_FILE, nameOf, readServerId, snapshotAt, WATERMARK_FILE } from '../../io/storage/layout.ts';
 import type { Steps } from '../../io/storage/steps.ts';
+import { refuseUnfinishedRestore } from '../../io/storage/unfinished-restore.ts';
 import { parseIdentity } from '../../zab/identity.ts';
 
 /** The data in the directory of an instance that has no ensemble yet, from which a fleet can be founded. */
@@ -19,7 +20,7 @@ export interface Seed {
 
 /** Where a snapshot has its digest and its checksums. */
 const TAIL_BYTES = 64;
-/** What an interrupted restore or a file system leaves in an empty directory. */
+/** What an interrupted automatic restore or a file system leaves in an empty directory. */
 const NO_HISTORY = /^(?:lost\+found|tmp\..*|.*\.tmp)$/;
 
 export function* hasHistory(disk: Disk, dataDir: string): Steps<boolean> {
@@ -40,6 +41,7 @@ export function* storedIdentity(disk: Disk, dataDir: string): Steps<ReturnType<t
  * might be outdated or uncommitted, and its ensemble might still run.
  */
 export function* readSeed(disk: Disk, dataDir: string): Steps<Seed> {
+  yield* refuseUnfinishedRestore(disk, `${dataDir}/version-2`);
   const serverId = readServerId((yield* disk.readText(`${dataDir}/myid`)) ?? '');
   const identity = yield* storedIdentity(disk, dataDir);
   if (identity?.isAlone) return { name: `single server ${identity.id}`, serverId };

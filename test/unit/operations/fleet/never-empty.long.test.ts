@@ -3,6 +3,7 @@ import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbe
 import { THREAD_FIRST } from '../../../support/thorough.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups, withSingleServer } from './data.ts';
+import { FleetRig } from './fleet-rig.ts';
 import { within } from './steps.ts';
 
 /* When a simulated fleet with the option `backups` and no other setting starts without data. */
@@ -34,6 +35,25 @@ test('it restores its backup, also beside those of another fleet', async () => {
   rig.bootAll();
   await rig.settle();
   expect(linesWith(rig, `founded from ${name}`)).toHaveLength(1);
+});
+
+test.each([false, true])('a restore resumes by itself after a crash at any step (power: %s)', async (power) => {
+  for (let step = 1, hasCrashed = true; hasCrashed; step++) {
+    using rig = new FleetRig({ seed: step, voters: 1 });
+    const [instance, store] = [rig.add(), new MemoryStore()];
+    useBackups(rig.sim, { to: store });
+    addBackup(rig.sim, store);
+    hasCrashed = false;
+    instance.disk.crashAt(step, 'torn', () => {
+      hasCrashed = true;
+      rig.sim.crash(instance.id, { power });
+    });
+    rig.boot(instance);
+    await within(rig, 30_000, () => hasCrashed || instance.isReady);
+    if (hasCrashed) rig.boot(instance);
+    await within(rig, 30_000, () => instance.isReady);
+    expect(instance.node!.tree.exists('/kept')).toBeDefined();
+  }
 });
 
 test.each([
