@@ -6,7 +6,7 @@ import type { StoreClient } from './store-client.ts';
 
 /** The bounds of the time between two signs of life, in ms. The lower one applies until there is a heartbeat. */
 export const MIN_PERIOD = 3000;
-const MAX_PERIOD = 10_000;
+export const MAX_PERIOD = 10_000;
 const MAX_LENGTH = 256;
 const LAST = 'last';
 const NAME = /^alive\.([\w.-]+)\.([\da-f]{16})$/;

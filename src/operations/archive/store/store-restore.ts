@@ -14,6 +14,7 @@ import { heartbeatName } from './heartbeat.ts';
 import { chooseBackup } from './histories.ts';
 import { LifeWatch } from './life-watch.ts';
 import { marksAmong, writeMark } from './marks.ts';
+import { Neighbours } from './neighbours.ts';
 import { PrefixCheck, prefixMistake } from './prefixes.ts';
 import type { StoreClient } from './store-client.ts';
 
@@ -45,6 +46,7 @@ export class StoreRestore {
   readonly #catalogue: StoreCatalogue;
   readonly #prefixes: PrefixCheck;
   readonly #watch: LifeWatch;
+  readonly #neighbours: Neighbours;
   #inventory: Inventory = { backups: [], heartbeats: [], faults: new Map() };
   #hasRestored = false;
 
@@ -56,6 +58,7 @@ export class StoreRestore {
   ) {
     this.#prefixes = new PrefixCheck(store, plan.fleet);
     this.#catalogue = new StoreCatalogue(store, plan.fleet);
+    this.#neighbours = new Neighbours(store, options.clock);
     // A restore loses writes, so it gives the instances of a fleet that is only restarting the time to return.
     this.#watch = new LifeWatch(plan.fleet, options.clock, !plan.restore);
   }
@@ -66,6 +69,7 @@ export class StoreRestore {
 
   async look(): Promise<Choice & { readonly life?: string; readonly marks: readonly number[] }> {
     const { fleet, restore, readOnly } = this.plan;
+    const listedAt = this.options.clock.now();
     const names = await this.store.list();
     if (restore) await this.#prefixes.look(names);
     const backups = backupsAmong(names);
@@ -74,14 +78,27 @@ export class StoreRestore {
       : { backups, heartbeats: await this.#catalogue.heartbeats(names), faults: new Map() };
     this.#inventory = inventory;
     const life = readOnly ? undefined : this.#watch.observe({ backups, heartbeats: inventory.heartbeats });
-    return { ...(restore ? this.#choice() : { newest: '' }), life, marks: marksAmong(names, fleet) };
+    const choice = restore ? this.#choice(await this.#formerNames(names, listedAt)) : { newest: '' };
+    return { ...choice, life, marks: marksAmong(names, fleet) };
+  }
+
+  watchAgain(): void {
+    this.#neighbours.restart();
+  }
+
+  /** The names in the store that this fleet might have had, if it has no backup under its own. */
+  async #formerNames(names: readonly string[], listedAt: number): Promise<readonly string[]> {
+    const { fleet, readOnly } = this.plan;
+    const owners = [...new Set(this.#inventory.backups.map(({ origin }) => origin?.fleet ?? fleet))];
+    if (owners.includes(fleet)) return [];
+    return readOnly ? owners : this.#neighbours.silentAmong(owners, names, listedAt);
   }
 
   mark(id: number): Promise<void> {
     return writeMark(this.store, this.plan.fleet, id);
   }
 
-  #choice(): Choice {
+  #choice(formerNames: readonly string[]): Choice {
     const { fleet, readOnly, hasStorage } = this.plan;
     const { found } = this.#prefixes;
     if (found !== undefined) return { newest: found.name, doubt: `${prefixMistake(found)} (${MANUAL})` };
@@ -91,18 +108,19 @@ export class StoreRestore {
     const newest =
       readOnly && backup?.origin ? `that of ensemble ${backup.origin.ensembleId}` : (backup?.name ?? corrupt);
     if (newest !== undefined && !hasStorage) return { newest, doubt: doubt && `${doubt}. ${HOW_TO_CHOOSE}` };
-    const reason = newest === undefined ? this.#whyNotNew() : `the store has ${newest}, ${NOT_INTO_STORAGE}`;
+    const reason = newest === undefined ? this.#whyNotNew(formerNames) : `the store has ${newest}, ${NOT_INTO_STORAGE}`;
     if (reason === undefined) return { newest: '' };
     return { newest: null, doubt: readOnly ? reason : `${reason}. ${HOW_TO_START_EMPTY}` };
   }
 
   /** Why a fleet without a backup might still have had data. */
-  #whyNotNew(): string | undefined {
+  #whyNotNew(formerNames: readonly string[]): string | undefined {
     const { fleet, readOnly } = this.plan;
-    const { backups, heartbeats } = this.#inventory;
-    const owners = [...new Set(backups.map(({ origin }) => origin?.fleet))].slice(0, MAX_OWNERS);
-    if (owners.length > 0)
-      return `the store has backups of ${owners.join(' and ')}, but none of ${fleet}. If this fleet was renamed, give it its old name. If it is new, give it a directory or prefix of its own`;
+    const { heartbeats } = this.#inventory;
+    const owners = formerNames.slice(0, MAX_OWNERS).join(' and ');
+    const ifNew = `If it is new, it starts by itself once all its instances respond and it has seen ${owners} write to the store. Beside a stopped fleet, give it a directory or prefix of its own`;
+    if (owners !== '')
+      return `the store has backups of ${owners}, but none of ${fleet}. If this fleet was renamed, give it its old name${readOnly ? '' : `. ${ifNew}`}`;
     if (heartbeats.length > 0)
       return `the store has no backup of ${fleet}, although ${heartbeatName(fleet, heartbeats[0].ensembleId)} shows that it has run. Put a backup there, or remove that entry`;
     return readOnly ? 'the store has no backup to rehearse with. Check the option backups.to' : undefined;
@@ -117,7 +135,7 @@ export class StoreRestore {
     function* reading(): Steps<ReadState> {
       return yield* step<ReadState>((done) => clock.defer(() => done(null, { tree: loaded.pop() as ZnodeTree })));
     }
-    await runToCompletion(clock, putState(name, reading(), dataDir, this.options), signal);
+    await runToCompletion(clock, putState(name, reading(), dataDir, this.options, 'automatic'), signal);
     this.#hasRestored = true;
     const skipped = faults.length === 0 ? '' : `. Newer ones are corrupt: ${faults.join('; ')}`;
     this.alarm(`no instance has data, so the fleet is founded from ${name}. Later writes are lost${skipped}`);

@@ -70,6 +70,7 @@ class Disasters implements World {
       'in turn': () => this.#loseInTurn(),
       'during a restore': () => this.#interruptRestore(),
       partition: () => this.#partition(),
+      'with a rename': () => this.#loseAndRename(),
     };
     this.#staging.add(singleServerFiles(new Past(), STAGING_EPOCH, '/staging-0'));
     await this.#recover();
@@ -163,6 +164,17 @@ class Disasters implements World {
     if (chance.chance(0.1)) await this.#breachContract();
     if (chance.chance(0.15)) await this.#rehearse();
     await this.#pass(chance.below(5000));
+  }
+
+  /** The fleet returns without its disks and under another name, until an operator corrects that. */
+  async #loseAndRename(): Promise<void> {
+    const hasBackup = this.rules.intact('production').some(({ shownAt }) => shownAt <= this.sim.now);
+    this.#production.lose();
+    if (!hasBackup) return;
+    const site = new Site(this, { ...this.#production.options, name: 'renamed' });
+    site.fill();
+    await this.#pass(25_000);
+    site.lose();
   }
 
   async #backUpByHand(site: Site): Promise<void> {

@@ -34,7 +34,7 @@ interface Entry {
  * - OwnHistory: no instance serves a znode of another fleet, and no rehearsal changes the store.
  * - NewestBackup: an ensemble begins with the newest intact backup that the store showed at the loss, or a later one.
  * - NeverEmpty: an ensemble begins empty only if an operator allows it, or the store showed no backup and no heartbeat
- *   of production at the loss.
+ *   of production at the loss. That also holds under another name.
  * - LastBackupStays: a fleet removes only its own entries, and always keeps an intact backup that is as new as the last
  *   that it has reported.
  * - NoSecondEnsemble: no ensemble is founded while another has data, unless faults have kept that from the store.
@@ -187,7 +187,7 @@ export class BackupRules implements StoreObserver {
       this.#checkOrigin(instance, marks, lostAt);
       const isRestored = instance.server!.epoch > 0x10000;
       const sign = [...this.entries.values()].find(
-        ({ name, shownAt }) => shownAt <= lostAt && /^(?:backup\.|snapshot\.|alive\.shop\.[\da-f]{16}$)/.test(name),
+        (entry) => entry.owner === owner && entry.shownAt <= lostAt && /^(?:backup|snapshot|alive)\./.test(entry.name),
       );
       if (sign && !isRestored && !this.mayStartEmpty)
         this.#fail('NeverEmpty', `server ${instance.id} serves an empty ensemble beside ${sign.name}`);
