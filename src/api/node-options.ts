@@ -163,12 +163,13 @@ export interface PortableNodeOptions {
    */
   readonly selfRepair?: boolean | undefined;
   /**
-   * Whether a server without data can help to found a new ensemble. If false, it does so only if its `dataDir`
-   * contains a file named `initialize`, as with ZooKeeper's `db.autocreate`.
+   * When a server without data helps to found a new ensemble: with `'unanimous'` once every voter has answered, with
+   * true once a quorum has, as in ZooKeeper, and with false never. A file named `initialize` in its `dataDir` allows
+   * it in any case.
    *
-   * @default true
+   * @default 'unanimous'; true in a `zoo.cfg`
    */
-  readonly autocreate?: boolean | undefined;
+  readonly autocreate?: boolean | 'unanimous' | undefined;
   /**
    * The `EnsembleNode.ensembleId` of an existing ensemble. The server refuses to join any other ensemble, even if
    * its disk is empty.

@@ -74,6 +74,8 @@ export interface ZabConfig {
   readonly leaderTimeout: number;
   readonly earlyCommit: boolean;
   readonly finalizeWait: number;
+  /** Whether an empty server helps to bootstrap an ensemble only after every voter has answered. */
+  readonly foundsUnanimously?: boolean;
   /** Roughly how many bytes of a synchronisation are sent or applied in one turn of the event loop. */
   readonly sliceBytes: number;
   /** Whether a learner has the memory for a tail of this many bytes. */

@@ -93,6 +93,7 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ['4lw.commands.whitelist', fourLetterWords],
   ['skipACL', skipAcl],
   ['DigestAuthenticationProvider.superDigest', superDigest],
+  ['db.autocreate', flag((on, { options }) => void (options.autocreate = on))],
   ['datadir.autocreate', flag((on, draft) => void (draft.autocreate = on))],
   [
     'superDigest',

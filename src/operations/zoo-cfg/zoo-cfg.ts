@@ -106,6 +106,7 @@ export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext =
       extendedTypes: false,
       keepWrittenContainers: false,
       standaloneEnabled: true,
+      autocreate: true,
       enforceQuota: false,
       insecure: 'warn',
     },

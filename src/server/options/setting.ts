@@ -38,12 +38,13 @@ export const integer = ({ min, max = MAX_INT, allowsInfinity, ...basics }: Integ
 export const toggle = (basics: Basics<boolean>): Setting<boolean> => ({ default: undefined, ...basics, check: flag });
 
 /** The first word is the default. */
-export const oneOf = <const Word extends string>(words: readonly Word[], key?: string): Setting<Word> => ({
+export const oneOf = <const Word extends string | boolean>(words: readonly Word[], key?: string): Setting<Word> => ({
   default: words[0],
   key,
   check(name, value) {
     if (words.includes(value as Word)) return value as Word;
-    throw badOption(name, `must be ${words.map((word) => `'${word}'`).join(' or ')}`, value);
+    const shown = words.map((word) => (typeof word === 'string' ? `'${word}'` : word));
+    throw badOption(name, `must be ${shown.join(' or ')}`, value);
   },
 });
 

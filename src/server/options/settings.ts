@@ -17,7 +17,7 @@ export const REPLICA_SETTINGS = {
   election: oneOf(['fast', 'basic'], 'electionAlg'),
   earlyCommit: toggle({ default: false, key: 'earlyCommit' }),
   selfRepair: toggle({ default: false, key: 'selfRepair' }),
-  autocreate: toggle({ default: true, key: 'db.autocreate' }),
+  autocreate: oneOf(['unanimous', true, false], 'db.autocreate'),
 
   tickTime: integer({ default: 2000, min: 1, max: 3_600_000, key: 'tickTime' }),
   initLimit: integer({ default: 10, min: 1, key: 'initLimit' }),

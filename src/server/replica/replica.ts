@@ -275,7 +275,9 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
     return this.#state.tree;
   }
   get awaitsTree(): boolean {
-    return this.#published.epoch === 0 && (this.#peer.screen.knowsOfHistory || this.#history.empty === 'wait');
+    if (this.#published.epoch !== 0) return false;
+    const { screen } = this.#peer;
+    return screen.knowsOfHistory || this.#history.empty === 'wait' || screen.awaitedVoters.length > 0;
   }
   get servers() {
     return this.#ensemble.servers;

@@ -21,16 +21,22 @@ export const synchronising = (leader: string): string =>
   `not yet synchronised with the leader ${leader}. A large tree takes longer. If this lasts, check the disk, and that this server reaches the leader's quorum port`;
 
 /** The step of a peer that runs. */
-export function stepOf({ kind, serving, leaderId }: Peer, servers: readonly ConfigServer[]): string {
+export function stepOf({ kind, serving, leaderId, screen }: Peer, servers: readonly ConfigServer[]): string {
   // Only an application whose replica has a thread still waits then, for its copy of the tree.
   if (serving) return LOADING;
   if (kind === 'leading')
     return 'it is elected, but no majority has synchronised with it. Check the disks, and that the other servers reach its quorum port';
   if (kind !== 'looking') return synchronising(`(server ${leaderId})`);
-  const voters = servers
-    .filter(isVoter)
-    .map(({ id, host, electionPort }) => `server ${id} (${formatAddress({ host, port: electionPort })})`);
-  const advice =
-    'Start a majority of them on their data directories. If they run, check that they reach each other, with the same settings for TLS and SASL';
-  return `no leader among the voters ${voters.join(', ')}. ${advice}`;
+  const check = 'If they run, check that they reach each other, with the same settings for TLS and SASL';
+  const awaited = servers.filter(({ id }) => screen.awaitedVoters.includes(id));
+  if (awaited.length === 0)
+    return `no leader among the voters ${listOf(servers.filter(isVoter))}. Start a majority of them on their data directories. ${check}`;
+  const override =
+    'To found an empty ensemble without them, create the file "initialize" in the dataDir of a majority and restart those';
+  return `it has no data, and founds no ensemble until every voter has answered, because one might have data. Start ${listOf(awaited)}. ${check}. ${override}`;
 }
+
+const listOf = (servers: readonly ConfigServer[]): string =>
+  servers
+    .map(({ id, host, electionPort }) => `server ${id} (${formatAddress({ host, port: electionPort })})`)
+    .join(', ');

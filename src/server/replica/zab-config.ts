@@ -30,6 +30,7 @@ export function zabConfigOf(
     leaderTimeout: options.leaderTimeout,
     earlyCommit: options.earlyCommit,
     finalizeWait: options.finalizeWait,
+    foundsUnanimously: options.autocreate === 'unanimous',
     sliceBytes,
     canHold: (bytes) => options.account.fits('learners', bytes),
     clockEpoch: () => clockEpoch(options.clock.wall()),

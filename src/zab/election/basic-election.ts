@@ -102,14 +102,17 @@ export class BasicElection implements ElectionRun {
   }
 
   #count(): Decision | undefined {
-    const { config, now } = this.#ctx;
+    const { config, now, screen } = this.#ctx;
     this.#polling = false;
     this.deadline = now + this.#backoff * (1 + (config.id % 8) / 8);
     this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
     // Count only candidates that responded themselves: any other might be dead. Each counts with the highest zxid that
     // any server reported for it.
     const zxids = new Map<number, Long>();
-    for (const { leader, zxid } of this.#responses.values()) {
+    const mustNotBootstrap = screen.awaitedVoters.length > 0;
+    for (const [id, { leader, zxid }] of this.#responses) {
+      // A follower reports its own zxid, with which an empty candidate would seem to have a history.
+      if (mustNotBootstrap && id !== leader) continue;
       if (this.#responses.has(leader)) zxids.set(leader, maxZxid(zxids.get(leader) ?? zxid, zxid));
     }
     let best: number | undefined;
@@ -130,7 +133,7 @@ export class BasicElection implements ElectionRun {
         winner = leader;
       }
     }
-    if (winner !== undefined)
+    if (winner !== undefined && !(mustNotBootstrap && zxids.get(winner)?.isZero()))
       return { vote: { leader: winner, zxid: zxids.get(winner) as Long, peerEpoch: this.#own.peerEpoch }, round: 0 };
     this.proposal =
       best === undefined ? this.#own : { leader: best, zxid: zxids.get(best) as Long, peerEpoch: this.#own.peerEpoch };

@@ -14,6 +14,7 @@ interface ScreenHost {
   readonly config: {
     readonly id: number;
     readonly initTime: number;
+    readonly foundsUnanimously?: boolean;
     readonly ensemble: EnsembleConfig;
     readonly guide?: object;
   };
@@ -38,6 +39,8 @@ export class VoteScreen {
   readonly #excluded = new Map<number, Exclusion>();
   /** The last accepted notification of each member. */
   readonly #heard = new Map<number, Notification>();
+  /** The members that have answered a basic election with a vote for an empty history. */
+  readonly #polledEmpty = new Set<number>();
   readonly #warnings = new LogThrottle();
 
   constructor(host: ScreenHost) {
@@ -48,6 +51,7 @@ export class VoteScreen {
 
   /** Whether an election message may have any effect. */
   accepts(from: number, message: ElectionMessage): boolean {
+    if (message.kind === 'voteResponse' && message.zxid.isZero()) this.#polledEmpty.add(from);
     if (message.kind !== 'notification') return !this.isExcluded(from);
     const { identity, history, config, out } = this.#host;
     if (this.refusesForeign(from, message.extension)) {
@@ -195,8 +199,21 @@ export class VoteScreen {
     return history.empty !== undefined && this.canVouch(history.empty) && config.ensemble.quorum.isVoter(config.id);
   }
 
+  /**
+   * The voters that must answer before this server helps to bootstrap an ensemble. A quorum of lost disks looks like a
+   * new ensemble, and any other voter might have the history.
+   */
+  get awaitedVoters(): readonly number[] {
+    const { history, config } = this.#host;
+    if (history.empty !== 'new' || !config.foundsUnanimously || this.knowsOfHistory) return [];
+    return config.ensemble.quorum.ids.filter(
+      (id) => id !== config.id && !this.#heard.has(id) && !this.#polledEmpty.has(id),
+    );
+  }
+
   /** Whether this server may support the candidate of these voters. */
   maySupport(candidate: Vote, supporters: VoterSet): boolean {
+    if (this.awaitedVoters.length > 0) return false;
     if (candidate.peerEpoch === 0 && candidate.zxid.isZero() && this.#survivor !== undefined) return false;
     if (!this.abstains) return true;
     const { quorum } = this.#host.config.ensemble;
@@ -230,6 +247,9 @@ export class VoteScreen {
       this.warn(
         `waiting for a quorum of the voters ${quorum.ids.join(', ')}. If most of them are permanently lost, ${force}`,
       );
+    } else if (this.awaitedVoters.length > 0) {
+      const advice = 'Start them, or create the file "initialize" in the dataDir of a majority and restart those';
+      this.warn(`not bootstrapping a new ensemble until the voters ${this.awaitedVoters.join(', ')} answer. ${advice}`);
     } else if (this.abstains && history.empty === 'restored') {
       const advice =
         'To replace a disk, start with an empty directory; to roll back to the backup, restore every server';

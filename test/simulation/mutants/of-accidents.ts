@@ -39,6 +39,15 @@ export const accidentMutants: readonly Mutant[] = [
     plan: 'empty-disk',
   },
   {
+    name: 'accidents: a quorum of empty servers founds an ensemble',
+    why: 'NeverEmpty: a voter that has not answered can have the data',
+    file: 'src/zab/election/vote-screen.ts',
+    find: 'if (this.awaitedVoters.length > 0) return false;',
+    replace: '',
+    seeds: 10,
+    plan: 'empty-quorum',
+  },
+  {
     name: 'accidents: a server in quarantine votes',
     why: 'it has quarantined what it acknowledged',
     file: 'src/zab/election/vote-screen.ts',

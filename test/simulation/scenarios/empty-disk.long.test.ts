@@ -17,7 +17,7 @@ const initialize = (sim, id) => sim.disk(id).put('/data/initialize', new Uint8Ar
 test.each(['fast', 'basic'])(
   'an empty server and one that lags wait for the one with the writes (%s)',
   async (election) => {
-    const sim = createSimulation({ seed: 1, ensemble: { tickTime, election }, story: 100_000 });
+    const sim = createSimulation({ seed: 1, ensemble: { tickTime, election, autocreate: true }, story: 100_000 });
     await bringLedBy3(sim);
     sim.crash(1);
     await create(await sim.openSession(3), '/a');
@@ -42,7 +42,7 @@ test.each([
 ])(
   'a server that crashes as soon as it is %s does not bootstrap again with an empty one',
   async (role, early, writer) => {
-    const sim = createSimulation({ seed: 1, ensemble: { tickTime } });
+    const sim = createSimulation({ seed: 1, ensemble: { tickTime, autocreate: true } });
     for (const id of sim.servers) sim.restart(id);
     await sim.until(() => sim.node(early).serving);
     expect(sim.node(early).role).toBe(role);
@@ -60,7 +60,10 @@ test.each([
 );
 
 test('a leader that was deposed with a server’s help does not resynchronise its empty disk', async () => {
-  const sim = createSimulation({ seed: 2, ensemble: { tickTime, syncLimit: 100, election: 'basic' } });
+  const sim = createSimulation({
+    seed: 2,
+    ensemble: { tickTime, syncLimit: 100, election: 'basic', autocreate: true },
+  });
   await bringLedBy3(sim);
   sim.isolate(3);
   for (const id of [1, 2]) sim.crash(id, { power: true });

@@ -9,7 +9,11 @@ const TICK = 100;
 const OVERDUE = 5 * TICK;
 
 async function ledBy3(ensemble: SharedOptions = {}): Promise<Simulator> {
-  const sim = createSimulation({ seed: 1, story: 10_000, ensemble: { tickTime: TICK, syncLimit: 10, ...ensemble } });
+  const sim = createSimulation({
+    seed: 1,
+    story: 10_000,
+    ensemble: { tickTime: TICK, syncLimit: 10, autocreate: true, ...ensemble },
+  });
   await bringLedBy3(sim);
   return sim;
 }

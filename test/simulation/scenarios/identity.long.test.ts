@@ -7,7 +7,8 @@ import { createSimulation } from '../../../src/testing/simulator.ts';
 import { copyDirectory, newHost, OUTSIDE, Outsider, outsiders, runEpoch, specAt, write } from '../sim/outsiders.ts';
 import { bring } from './kit.ts';
 
-const TIMES = { tickTime: 200 };
+/** Several tests found an ensemble without one of its voters. */
+const TIMES = { tickTime: 200, autocreate: true };
 const idsOf = (servers) => [...new Set(servers.map(({ node }) => node.ensembleId))];
 const ONE_ID = [expect.stringMatching(/^[0-9a-f]{16}$/)];
 

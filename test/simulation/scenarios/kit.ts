@@ -9,9 +9,9 @@ import type { ZnodeTree } from '../../../src/tree/tree.ts';
 import type { QuorumMessage } from '../../../src/zab/messages.ts';
 import { Seen } from './seen.ts';
 
-/** A simulation, and what is seen of it; nothing is started. */
+/** A simulation, and what is seen of it; nothing is started. A quorum can found it, so that a test can choose the leader. */
 export function stage(options: SimulationOptions): { sim: Simulator; seen: Seen } {
-  const sim = createSimulation(options);
+  const sim = createSimulation({ ...options, ensemble: { autocreate: true, ...options.ensemble } });
   return { sim, seen: new Seen(sim) };
 }
 
@@ -21,7 +21,7 @@ export async function bring(sim: Simulator, ...ids: number[]): Promise<void> {
   await sim.until(() => ids.every((id) => sim.isUp(id) && sim.node(id).serving));
 }
 
-/** Boots servers 1 to 3 so that 3 leads: two of them decide, and the third follows. */
+/** Boots servers 1 to 3 so that 3 leads: two of them decide, which needs `autocreate: true`, and the third follows. */
 export async function bringLedBy3(sim: Simulator): Promise<void> {
   await bring(sim, 2, 3);
   await bring(sim, 1);

@@ -10,7 +10,7 @@ const TIMEOUT = 600;
 const FAILOVER = 1.2 * TIMEOUT + 100;
 
 const simulation = (options: Partial<SimulationOptions> = {}): Simulator =>
-  createSimulation({ seed: 1, ensemble: { leaderTimeout: TIMEOUT }, ...options });
+  createSimulation({ seed: 1, ensemble: { leaderTimeout: TIMEOUT, autocreate: true }, ...options });
 
 /** The others see this `leaderTimeout` of the server. Undefined: none, as of Apache ZooKeeper. */
 function announce(sim: Simulator, id: number, leaderTimeout: number | undefined): void {

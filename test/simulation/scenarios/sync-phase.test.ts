@@ -28,7 +28,7 @@ interface Late {
 
 /** Server 1 has /a, was away while /b and /c were committed, and is about to start. */
 async function beforeLateJoin(seed: number): Promise<Late> {
-  const sim = createSimulation({ seed });
+  const sim = createSimulation({ seed, ensemble: { autocreate: true } });
   const seen = new Seen(sim);
   await bringLedBy3(sim);
   const session = await sim.openSession(3);
@@ -252,7 +252,7 @@ test('Zab.tla issue 3: a proposal that arrives twice, before and after NEWLEADER
 });
 
 test('ZOOKEEPER-4925: the next leader forwards the entries from its synchronisation without a gap', async () => {
-  const sim = createSimulation({ seed: 4925, servers: 5 });
+  const sim = createSimulation({ seed: 4925, servers: 5, ensemble: { autocreate: true } });
   const seen = new Seen(sim);
   await startOnly(sim, [1, 2, 3, 4, 5]);
   expect(sim.leader).toBe(5);

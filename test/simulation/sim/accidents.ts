@@ -10,7 +10,7 @@ import { copyDirectory, type Host, newHost, OUTSIDE, Outsider, outsiders, runEpo
 import { type Plan, proof, type Variation } from './proof.ts';
 import { drawOptions } from './vary.ts';
 
-/* Plans in which one member loses its disk or its address, at the worst moment. */
+/* Plans in which members lose their disks or their addresses, at the worst moment. */
 
 interface Scene {
   readonly sim: Simulator;
@@ -95,6 +95,27 @@ export const emptyDisk = accident(async (scene) => {
     sim.kernel.after(0, null, 'fault', () => control.calmExcept(absent));
   });
   await ticks(sim, 10);
+});
+
+/** NeverEmpty: a quorum starts without its volumes while all other servers are down. The volumes then return. */
+export const emptyQuorum = accident(async ({ sim, chance, control }) => {
+  const empty = chance.shuffle([...sim.participants]).slice(0, (sim.participants.length >> 1) + 1);
+  control.calmExcept(sim.servers);
+  const volumes = empty.map((id) => {
+    const disk = sim.disk(id);
+    const files = disk.list('/data').map((path) => [path, disk.get(path)!] as const);
+    sim.checks.ledger.forgot(id);
+    disk.remove('/data');
+    return { disk, files };
+  });
+  control.calmExcept(sim.servers.filter((id) => !empty.includes(id)));
+  await ticks(sim, chance.between(5, 15));
+  if (sim.leader !== undefined) throw new Violation('NeverEmpty', `server ${sim.leader} leads without the data`);
+  control.calmExcept(sim.servers);
+  for (const { disk, files } of volumes) {
+    disk.remove('/data');
+    for (const [path, bytes] of files) disk.put(path, bytes);
+  }
 });
 
 export const flippedBit = accident(async (scene) => {

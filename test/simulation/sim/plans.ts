@@ -1,7 +1,7 @@
 import type { RunOptions } from '../../../src/testing/explore/run.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { recipes } from '../serial/plan.ts';
-import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
+import { divergedDisk, emptyDisk, emptyQuorum, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
 import { backups } from './backups/plan.ts';
 import { bursts } from './bursts.ts';
 import { changeStreams } from './change-streams.ts';
@@ -60,6 +60,7 @@ export const SEPARATE = {
 export const PLANS = {
   random: (seed) => proof(seed),
   'empty-disk': emptyDisk,
+  'empty-quorum': emptyQuorum,
   'flipped-bit': flippedBit,
   'foreign-disk': foreignDisk,
   'diverged-disk': divergedDisk,

@@ -40,7 +40,7 @@ async function prepare(ending: Ending, selfRepair: boolean): Promise<{ sim: Simu
   const sim = createSimulation({
     seed: 1,
     preAllocSize: 4096,
-    ensemble: { selfRepair, reconfigEnabled: true, snapCount: 24, clientPort: undefined },
+    ensemble: { selfRepair, reconfigEnabled: true, snapCount: 24, autocreate: true, clientPort: undefined },
   });
   const written = new Map<string, string>();
   const write = async (count: number): Promise<void> => {

@@ -44,6 +44,7 @@ describe('a file without server lines', () => {
       extendedTypes: false,
       keepWrittenContainers: false,
       enforceQuota: false,
+      autocreate: true,
       insecure: 'warn',
     });
     expect([warnings, autocreate]).toEqual([[], true]);

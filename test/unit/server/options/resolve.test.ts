@@ -66,7 +66,7 @@ test('defaults are filled in', () => {
     snapshotConcurrency: 2,
     earlyCommit: false,
     selfRepair: false,
-    autocreate: true,
+    autocreate: 'unanimous',
     fsyncWarningThreshold: 1000,
     auth: {
       superDigest: null,
