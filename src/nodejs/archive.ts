@@ -106,7 +106,8 @@ export async function backup(dataDir: string, target: string, options: BackupOpt
  * Restores a backup into the empty data directory of a new server. `source` is a backup file with any name, a directory
  * with exactly one backup, or a data directory including its log. Restore it on every server of the new ensemble
  * before starting any of them. Old sessions are closed, and zxids continue beyond those of the lost ensemble. The
- * result describes the backup, with the new snapshot as its `file`.
+ * result describes the backup, with the new snapshot as its `file`. After a restore that has begun and not finished, no
+ * server starts on the directory until the restore is repeated.
  *
  * Rejects with BAD_ARGUMENTS if `dataDir` is not empty, if `source` is not a backup, or if it holds several, which the
  * message lists. Rejects with DIRECTORY_LOCKED, naming the process, if the directory is in use, and with a DataError if

@@ -80,6 +80,7 @@ async function measure(folder: string, { thread, run }: Case): Promise<number[]>
   // With few snapshots the leader may have deleted the log that server 3 lacks.
   const cluster = await Cluster.create(folder, 3, [], (id) => ({
     snapRetainCount: 10,
+    autocreate: true,
     ...(thread && id === 3 ? { thread } : {}),
   }));
   try {

@@ -21,7 +21,9 @@ async function ensembleWithApacheAs(apacheId: number) {
   const apache = apacheServer({ id: apacheId, dir: join(dir, 'apache'), clientPort, servers, heapMb: 1024 });
   const nodes = servers
     .filter(({ id }) => id !== apacheId)
-    .map(({ id }) => createEnsembleNode({ id, servers, dataDir: join(dir, `${id}`), leaderTimeout: 1000 }));
+    .map(({ id }) =>
+      createEnsembleNode({ id, servers, dataDir: join(dir, `${id}`), leaderTimeout: 1000, autocreate: true }),
+    );
   cleanup.push(() => Promise.all([apache, ...nodes].map((server) => server.stop())));
   const start = (id: number) => (id === apacheId ? apache : nodes.find((node) => node.id === id)).start();
   await Promise.all([start(2), start(3)]);

@@ -114,6 +114,8 @@ export class MixedEnsemble {
       fourLetterWords: ['*'],
       superDigest: SUPER_DIGEST,
       containerCheckInterval: 1000,
+      // Tests choose the leader by starting a quorum first.
+      autocreate: true,
       ...this.#options.ours,
     };
     return new OurMember(options, isObserver, this.ledger.take);

@@ -15,7 +15,15 @@ export interface Situation {
 
 const STATIC = {
   simulation: {
-    ensemble: { reconfigEnabled: true, skipAcl: true, tickTime: 100, syncLimit: 3, finalizeWait: 20, leaderTimeout: 0 },
+    ensemble: {
+      reconfigEnabled: true,
+      skipAcl: true,
+      tickTime: 100,
+      syncLimit: 3,
+      finalizeWait: 20,
+      leaderTimeout: 0,
+      autocreate: true,
+    },
   },
   outage: 600,
 };
