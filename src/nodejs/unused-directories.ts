@@ -19,7 +19,7 @@ import { HOW_TO_MOVE, hasStorageMarker, refuseMarked, writeStorageMarker } from 
 
 type Directories = Pick<EnsembleNodeOptions, 'storage' | 'dataDir' | 'dataLogDir'>;
 
-const HISTORY_FILE = /^(?:log|snapshot|install)\.[0-9a-f]+(?:\.gz|\.snappy)?$/;
+const HISTORY_FILE = /^(?:(?:log|snapshot|install)\.[0-9a-f]+(?:\.gz|\.snappy)?|zab-ensemble\.restoring)$/;
 
 /** The real paths of the directories that a `fileStorage` of this thread has open. */
 const openDirectories = (): Set<string> => acrossCopies('open-directories', () => new Set<string>());

@@ -21,6 +21,7 @@ interface Scene {
   readonly victim: number;
   /** The victim's machine. */
   readonly host: Host;
+  hostOf(id: number): Host;
 }
 
 function accident(script: (scene: Scene) => Promise<void>, variation: Variation = {}): Plan {
@@ -41,14 +42,14 @@ function accident(script: (scene: Scene) => Promise<void>, variation: Variation 
       simulation: { servers: drawn.pick([3, 3, 3, 4, 5]), transport, storage: undefined },
       async script(sim, chance, control) {
         const victim = chance.pick(sim.participants);
-        const host = {
-          name: `server${victim}`,
-          machine: sim.machine(victim),
-          disk: sim.disk(victim),
-          sockets: sockets.get(victim)!,
-        };
+        const hostOf = (id: number): Host => ({
+          name: `server${id}`,
+          machine: sim.machine(id),
+          disk: sim.disk(id),
+          sockets: sockets.get(id)!,
+        });
         await ticks(sim, chance.between(0, 4));
-        await script({ sim, chance, control, options, victim, host });
+        await script({ sim, chance, control, options, victim, host: hostOf(victim), hostOf });
         control.calm();
         await sim.settled(200 * sim.tickTime);
       },
@@ -98,24 +99,14 @@ export const emptyDisk = accident(async (scene) => {
 });
 
 /** NeverEmpty: a quorum starts without its volumes while all other servers are down. The volumes then return. */
-export const emptyQuorum = accident(async ({ sim, chance, control }) => {
-  const empty = chance.shuffle([...sim.participants]).slice(0, (sim.participants.length >> 1) + 1);
+export const emptyQuorum = accident(async ({ sim, chance, control, options, hostOf }) => {
+  const ids = chance.shuffle([...sim.participants]).slice(0, (sim.participants.length >> 1) + 1);
   control.calmExcept(sim.servers);
-  const volumes = empty.map((id) => {
-    const disk = sim.disk(id);
-    const files = disk.list('/data').map((path) => [path, disk.get(path)!] as const);
-    sim.checks.ledger.forgot(id);
-    disk.remove('/data');
-    return { disk, files };
-  });
-  control.calmExcept(sim.servers.filter((id) => !empty.includes(id)));
+  const empty = ids.map((id) => new Outsider(sim, hostOf(id), { ...options, id, servers: sim.specs }).start());
   await ticks(sim, chance.between(5, 15));
-  if (sim.leader !== undefined) throw new Violation('NeverEmpty', `server ${sim.leader} leads without the data`);
-  control.calmExcept(sim.servers);
-  for (const { disk, files } of volumes) {
-    disk.remove('/data');
-    for (const [path, bytes] of files) disk.put(path, bytes);
-  }
+  const founder = empty.find(({ node }) => node.serving);
+  if (founder !== undefined) throw new Violation('NeverEmpty', `server ${founder.node.id} serves without the data`);
+  for (const server of empty) server.kill();
 });
 
 export const flippedBit = accident(async (scene) => {

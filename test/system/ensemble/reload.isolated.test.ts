@@ -16,7 +16,7 @@ test('a cluster worker takes over from its predecessor, which exits by itself, a
   const root = temporaryDirectory('reload');
   const servers = await loopbackServers(3);
   const [clientPort, admin] = await freePorts(2);
-  const optionsOf = (id: number) => ({ id, servers, dataDir: join(root, String(id)) });
+  const optionsOf = (id: number) => ({ id, servers, dataDir: join(root, String(id)), autocreate: true });
   cluster.setupPrimary({
     exec: WORKER,
     execArgv: [],

@@ -159,6 +159,7 @@ test('no output contains a secret', async () => {
     tickTime: 200,
     initLimit: 50,
     syncLimit: 50,
+    autocreate: true,
     clientPort: ports[4 * id - 4],
     clientHost: '127.0.0.1',
     secureClientPort: ports[4 * id - 3],

@@ -95,13 +95,20 @@ describe.concurrent('without a logger', () => {
     expect(await warningOf(FORMS[form](port), `${port + 1} and ${port + 2} on ${host}`)).toContain('Stop any process');
   });
 
-  test.for([false, true])('a static member names the voters that it waits for (thread: %s)', async (thread) => {
-    const ports = await freePortRanges(3, 3);
-    const servers = ports.map((port, i) => ({ id: i + 1, ...at(port) }));
-    expect(await warningOf({ id: 1, servers, thread }, `server 3 (${host}:${ports[2] + 2})`)).toMatch(
-      /^zab-ensemble warn: server 1 is waiting to start: no leader among the voters .*Start a majority/,
-    );
-  });
+  test.for([
+    [false, true, 'no leader among the voters .*Start a majority'],
+    [true, true, 'no leader among the voters .*Start a majority'],
+    [true, undefined, 'it has no data, and founds no ensemble until every voter has answered.*"initialize"'],
+  ] as const)(
+    'a static member names the voters that it waits for (thread: %s, autocreate: %s)',
+    async ([thread, autocreate, reason]) => {
+      const ports = await freePortRanges(3, 3);
+      const servers = ports.map((port, i) => ({ id: i + 1, ...at(port) }));
+      expect(await warningOf({ id: 1, servers, thread, autocreate }, `server 3 (${host}:${ports[2] + 2})`)).toMatch(
+        new RegExp(`^zab-ensemble warn: server 1 is waiting to start: ${reason}`),
+      );
+    },
+  );
 
   test('a server that joins names the addresses that do not respond', async () => {
     const [port] = await freePortRanges(1, 4);

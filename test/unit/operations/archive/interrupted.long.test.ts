@@ -182,6 +182,10 @@ test('every kind of server and every reader refuses the directory of a restore t
     () => checkData({ dataDir, id: 1, servers }, logger),
   ])
     await expect(attempt()).rejects.toMatchObject({ code: 'CORRUPT', message: expect.stringContaining(REFUSAL) });
+  await expect(api.createEnsembleNode({ dataDir, logger, storage: api.memoryStorage() })).rejects.toMatchObject({
+    code: 'FOREIGN',
+  });
+  await expect(api.openAt(dataDir, { time: new Date() })).rejects.toThrow(REFUSAL);
   expect((await run('history', dataDir, '/a')).stderr).toContain(REFUSAL);
   expect((await run('backup', dataDir, at('copy'))).stderr).toContain(REFUSAL);
 
