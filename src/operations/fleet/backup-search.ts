@@ -28,8 +28,6 @@ interface OpenStore {
   /** Whether the looks so far have shown that an ensemble of this name was running. */
   readonly hasSeenWriter: boolean;
   look(): Promise<Findings>;
-  /** Forgets which fleets of other names were seen to run. */
-  watchAgain(): void;
   /** Puts the newest good backup into the empty data directory, unless `check` throws after the download. */
   restore(check: () => void): Promise<void>;
   /** Writes the mark of the instance `id`. */
@@ -118,10 +116,6 @@ export class BackupSearch {
       this.#mayRestore = false;
       return false;
     }
-  }
-
-  watchAgain(): void {
-    this.#store.watchAgain();
   }
 
   foundedFrom(zxid: Long): void {

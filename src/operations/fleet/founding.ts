@@ -58,8 +58,6 @@ async function searchStep(start: Start): Promise<void> {
     needsMark(view) ? view.record.id : undefined,
     marked.map(({ id }) => id),
   );
-  // During a rolling rename, the addresses that do not respond are those of this fleet under its old name.
-  if (view.round.gaps.length > 0) backups?.watchAgain();
   if (directory.seed !== undefined) refuseTwin(start);
   if (backupToRestore(view) !== undefined) {
     if (!(await restore(start))) await start.next();

@@ -3,7 +3,7 @@ import { MIN_PERIOD } from './heartbeat.ts';
 import type { StoreContents } from './histories.ts';
 
 /** How many periods without a sign of life show that an ensemble has ended. They cover an election, and the lag. */
-export const MISSED_PERIODS = 3;
+const MISSED_PERIODS = 3;
 
 /** Tells from successive looks at a store whether an ensemble is writing to it. It compares no wall clocks. */
 export class LifeWatch {

@@ -1,11 +1,15 @@
 import type { Clock } from '../../../seams/clock.ts';
 import { backupsAmong } from './backup-names.ts';
 import { fleetOfHeartbeat, type Heartbeat, MAX_PERIOD, readHeartbeat } from './heartbeat.ts';
-import { MISSED_PERIODS } from './life-watch.ts';
 import type { StoreClient } from './store-client.ts';
 
 /** How long a store can take to show a write, in ms (docs/operations/backups.md#mount-a-shared-directory). */
 const MAX_LAG = 5000;
+/**
+ * How long a sign of life counts, in ms. With the lag, that is less than the time for which a vanished address prevents
+ * a founding (`RETENTION` in fleet/peers.ts), so the last old instance of a rolling rename does not permit one.
+ */
+const VALIDITY = 2 * MAX_PERIOD;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 type LatestSign = Pick<Heartbeat, 'time' | 'isLast'>;
@@ -26,12 +30,6 @@ export class Neighbours {
     private readonly clock: Clock,
   ) {}
 
-  /** Forgets all signs of life. */
-  restart(): void {
-    this.#signs.clear();
-    [this.#beganAt, this.#hasBaseline] = [undefined, false];
-  }
-
   /** Those of `fleets` that are not known to run. The listing of `names` has begun at `listedAt`, monotonic ms. */
   async silentAmong(fleets: readonly string[], names: readonly string[], listedAt: number): Promise<string[]> {
     const found = new Map<string, LatestSign>();
@@ -44,7 +42,7 @@ export class Neighbours {
       const wroteAt = isLast ? NEVER : hasWritten ? now : (known?.wroteAt ?? NEVER);
       // A store that lags can alternate between old and new contents.
       this.#signs.set(fleet, { time: Math.max(time, known?.time ?? 0), wroteAt });
-      if (now - wroteAt > MISSED_PERIODS * MAX_PERIOD) silent.push(fleet);
+      if (now - wroteAt > VALIDITY) silent.push(fleet);
     }
     this.#beganAt ??= now;
     this.#hasBaseline ||= listedAt - this.#beganAt >= MAX_LAG;

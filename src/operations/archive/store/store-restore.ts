@@ -82,10 +82,6 @@ export class StoreRestore {
     return { ...choice, life, marks: marksAmong(names, fleet) };
   }
 
-  watchAgain(): void {
-    this.#neighbours.restart();
-  }
-
   /** The names in the store that this fleet might have had, if it has no backup under its own. */
   async #formerNames(names: readonly string[], listedAt: number): Promise<readonly string[]> {
     const { fleet, readOnly } = this.plan;
@@ -118,7 +114,7 @@ export class StoreRestore {
     const { fleet, readOnly } = this.plan;
     const { heartbeats } = this.#inventory;
     const owners = formerNames.slice(0, MAX_OWNERS).join(' and ');
-    const ifNew = `If it is new, it starts by itself once all its instances respond and it has seen ${owners} write to the store. Beside a stopped fleet, give it a directory or prefix of its own`;
+    const ifNew = `If it is new, it starts by itself once it has seen ${owners} write to the store. Beside a stopped fleet, give it a directory or prefix of its own`;
     if (owners !== '')
       return `the store has backups of ${owners}, but none of ${fleet}. If this fleet was renamed, give it its old name${readOnly ? '' : `. ${ifNew}`}`;
     if (heartbeats.length > 0)

@@ -70,17 +70,16 @@ test('the heartbeat of a shutdown is no sign of life', async () => {
   await expectWait(rig, 'blog');
 });
 
-test('a fleet that ran while an address of discovery did not respond can be this one before a rename', async () => {
+test('the last old instance of a rolling rename permits no founding, even if its heartbeat lags', async () => {
   using rig = beside('blog');
   rig.bootAll();
+  // Like an instance of another name, this one is discovered and does not respond.
   const former = rig.add();
-  const accurate = rig.dns;
-  rig.dns = () => [...rig.instances.map(({ address }) => address), former.address];
   await live(rig, 3);
-  await rig.kernel.sleep(2000);
   rig.destroy(former);
-  rig.dns = accurate;
-  await rig.kernel.sleep(60_000);
+  await rig.kernel.sleep(5000);
+  await beat(rig, 'blog');
+  await rig.kernel.sleep(30_000);
   await expectWait(rig, 'blog');
 });
 
