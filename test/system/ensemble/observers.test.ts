@@ -59,7 +59,7 @@ test('observers receive every commit, forward writes, and keep the sessions of t
 });
 
 test('observers never count: one voter of three with three observers does not serve (ZOOKEEPER-2959)', async () => {
-  rig = new Rig({ voters: 3, observers: 3, tickTime: 50 });
+  rig = new Rig({ voters: 3, observers: 3, tickTime: 50, autocreate: true });
   const starts = [1, 4, 5, 6].map((id) => rig.start(id));
   await nobodyServes(rig, [1, 4, 5, 6], 1500);
   await within('all serve with a second voter', Promise.all([...starts, rig.start(2)]));
@@ -80,7 +80,7 @@ test('observers never count: one voter of three with three observers does not se
 test('weights and groups: a majority of the servers is not a quorum, a majority of weight in most groups is', async () => {
   // Groups of 1+1+1, 1+1+1 and 1+1+1; a quorum is two servers each in two of them.
   const servers = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((id) => server(id, Math.ceil(id / 3), 1));
-  rig = new Rig({ voters: 9, servers, tickTime: 50 });
+  rig = new Rig({ voters: 9, servers, tickTime: 50, autocreate: true });
   // All of one group and one of each of the others: five of nine.
   const five = [1, 2, 3, 4, 7];
   const starts = five.map((id) => rig.start(id));
@@ -100,7 +100,7 @@ test.each(['fast', 'basic'] as const)(
   'a voter without weight never leads and its vote counts for nothing (%s election)',
   async (election) => {
     const servers = [server(1, 1, 1), server(2, 1, 1), server(3, 1, 1), server(4, 1, 0), server(5, 1, 0)];
-    rig = new Rig({ voters: 5, servers, election, tickTime: 50 });
+    rig = new Rig({ voters: 5, servers, election, tickTime: 50, autocreate: true });
     const starts = [1, 4, 5].map((id) => rig.start(id));
     await nobodyServes(rig, [1, 4, 5], 1000);
     await within('with a second weight', Promise.all([...starts, rig.start(2)]));
