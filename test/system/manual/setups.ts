@@ -104,7 +104,8 @@ async function writeHistory(): Promise<void> {
 export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
   'docs/zookeeper/static-members.md#start-three-processes': (ports) => {
     process.argv.push('1');
-    return startPeers(ports, [2, 3]);
+    // The peers serve only once the example's server has answered.
+    startPeers(ports, [2, 3]).catch(() => {});
   },
   'docs/guides/sessions.md#watch-for-changes': () => keepChanging(node.session),
   'docs/guides/threads.md#pass-options-with-functions': () =>
