@@ -12,8 +12,8 @@ let sim: Simulator;
 afterEach(() => sim.close());
 
 /** Simulated machines start with clocks that are minutes apart, so this sets them right. */
-function create(): void {
-  sim = createSimulation({ seed: 3 });
+function create(ensemble = {}): void {
+  sim = createSimulation({ seed: 3, ensemble });
   for (const id of sim.servers) sim.machine(id).jumpWall(sim.clock.wall() - sim.machine(id).clock.wall());
 }
 
@@ -160,7 +160,7 @@ describe.each([1, 2])('two voters start, and the clock of server %i is wrong', (
   });
 
   it.each([-HOUR, HOUR])('by %i ms in a new ensemble', async (skew) => {
-    create();
+    create({ autocreate: true });
     await sim.run((await startTwo(skew)).set('new', 1, { ttl: HOUR / 2 }));
     expect(sim.story(1000)).toContain('nothing is stored yet');
     sim.restart(3);

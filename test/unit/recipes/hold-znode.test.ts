@@ -37,8 +37,7 @@ describe.each(['in process', 'with a thread', 'over the network'])('%s', (kind) 
 
   it('a call has the zxid of its own transaction, which compares as a token', async () => {
     const [first, taken, last] = await Promise.all([own.call('look'), own.call('take'), own.call('look')]);
-    const hold = await sim.run(holdZnode(own, '/slot'));
-    await sim.run(sim.node(sim.leader!).sync());
+    const [hold] = await sim.run(Promise.all([holdZnode(own, '/slot'), sim.node(sim.leader!).sync()]));
     expect([`${taken.zxid}`, `${hold.token}`]).toEqual([`${slot()!.czxid}`, `${slot()!.czxid}`]);
     expect([first.zxid < hold.token, hold.token < last.zxid]).toEqual([true, true]);
     expect(typeof first.zxid[Symbol.toPrimitive]('number')).toBe('number');
