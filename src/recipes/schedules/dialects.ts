@@ -1,12 +1,10 @@
-import { orUndefined } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { warn } from '../runtime/warnings.ts';
-import { timetableOf } from './timetable.ts';
 
 /* Cron expressions that other schedulers read differently. A stored one is not checked, because it has been in force. */
 
-const WEEKDAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'];
+const WEEKDAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT', 'SUN'];
 
 /** A number after `#` or `/` is a count. */
 const WEEKDAY_NUMBER = /(?<![#/\d])\d+/g;
@@ -37,30 +35,27 @@ function problemOf(fields: readonly string[]): string | undefined {
       .join(' ')
       .replace(/^cron\((.*)\)$/, '$1')
       .split(' ');
-    const advice = [formOf(withNames(bare.slice(0, -1), 1)), bare.at(-1) !== '*' && 'check the year in the job'];
     const dialect = `is in the dialect of ${isQuartz ? 'Quartz' : 'AWS'}, which ends with the year`;
-    return `${dialect}. ${advice.filter(Boolean).join(', and ')}`;
+    const year = bare.at(-1) === '*' ? '' : ', and check the year in the job';
+    return `${dialect}. Write ${quoted(withNames(bare.slice(0, -1), 1))}${year}`;
   }
   const [ofMonth, ofWeek] = [fields.length - 3, fields.length - 1];
   if (marks.some((at) => at !== ofMonth && at !== ofWeek))
-    return `has a "?" outside its day fields. ${formOf(fields)} for every value of that field`;
-  if (fields[ofWeek].search(WEEKDAY_NUMBER) === -1) return undefined;
-  const problem = 'has a numbered weekday beside a "?", and Quartz counts from Sunday as 1, but others from Monday';
-  return `${problem}. Use its name. ${formOf(withNames(fields, 1))} for Quartz's days, or ${quoted(withNames(fields, 0))}`;
+    return `has a "?" outside its day fields. Write ${quoted(fields)} for every value of that field`;
+  const numbers = fields[ofWeek].match(WEEKDAY_NUMBER)?.map(Number);
+  if (numbers === undefined) return undefined;
+  const problem = 'has a numbered weekday beside a "?", and dialects number the days differently';
+  const inQuartz = numbers.includes(0)
+    ? ''
+    : ` if 1 is Monday, or ${quoted(withNames(fields, 1))} if it is Sunday, as in Quartz`;
+  return `${problem}. Write ${quoted(withNames(fields, 0))}${inQuartz}`;
 }
 
 /** Names the weekdays of the last field, in which Sunday has the number `sunday`. */
 const withNames = (fields: readonly string[], sunday: number): string[] =>
   fields.with(
     -1,
-    fields.at(-1)!.replace(WEEKDAY_NUMBER, (number) => WEEKDAYS[(Number(number) - sunday) % 7] ?? 'SUN'),
+    fields.at(-1)!.replace(WEEKDAY_NUMBER, (number) => WEEKDAYS[Number(number) - sunday] ?? number),
   );
 
-const plain = (fields: readonly string[]): string => fields.join(' ').replaceAll('?', '*');
-const quoted = (fields: readonly string[]): string => show(plain(fields));
-
-/** The advice to write these fields. They can have a syntax that only their own dialect knows. */
-const formOf = (fields: readonly string[]): string =>
-  orUndefined(() => timetableOf({ cron: plain(fields) })) === undefined
-    ? 'Write five fields, or six with the seconds first, such as "30 2 * * MON-FRI"'
-    : `Write ${quoted(fields)}`;
+const quoted = (fields: readonly string[]): string => show(fields.join(' ').replaceAll('?', '*'));

@@ -15,12 +15,12 @@ it.each([
   ['0 18 ? * 2-6 *', 'Write "0 18 * * MON-FRI"'],
   ['0 9 ? * 2#1 *', 'Write "0 9 * * MON#1"'],
   ['0 10 L * ? 2027', 'Write "0 10 L * *", and check the year in the job'],
-  ['0 10 L-3 * ? *', 'such as "30 2 * * MON-FRI"'],
   ['0 15 10 ? * 6L *', 'Quartz, which ends with the year. Write "0 15 10 * * FRIL"'],
   ['? 3 * * *', 'outside its day fields. Write "* 3 * * *" for every value of that field'],
   ['0 0 ? * * ?', 'outside its day fields. Write "0 0 * * * *" for every value of that field'],
-  ['0 0 12 ? * 2', `Write "0 0 12 * * MON" for Quartz's days, or "0 0 12 * * TUE"`],
-  ['0 12 ? * SUN,7#3', `Write "0 12 * * SUN,SAT#3" for Quartz's days, or "0 12 * * SUN,SUN#3"`],
+  ['0 0 12 ? * 2', 'Write "0 0 12 * * TUE" if 1 is Monday, or "0 0 12 * * MON" if it is Sunday'],
+  ['0 0 12 ? * 0-6', 'Write "0 0 12 * * SUN-SAT"'],
+  ['0 12 ? * SUN,7#3', 'Write "0 12 * * SUN,SUN#3" if 1 is Monday, or "0 12 * * SUN,SAT#3"'],
 ])('%s is refused with the form to write', (cron, advice) => {
   const message = expect.stringContaining(advice);
   expect(() => scheduleOf(cron)).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message }));
