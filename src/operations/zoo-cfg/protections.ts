@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import type { ConfigDraft } from './draft.ts';
 import { MEANS_OFF } from './flags.ts';
 import { isTrue } from './values.ts';
@@ -7,7 +8,8 @@ import { isTrue } from './values.ts';
 /** A file after all its lines have been applied. */
 export interface ParsedFile {
   readonly draft: ConfigDraft;
-  readonly keys: ReadonlySet<string>;
+  /** The keys of its lines, with their values. */
+  readonly keys: ReadonlyMap<string, string>;
 }
 
 /** Schemes that this server always supports. In ZooKeeper, ACLs can use them only if these classes are configured. */
@@ -28,7 +30,7 @@ export function lostProtection(key: string, value: string, { draft, keys }: Pars
     case 'ssl.quorum.server.trustStore.location': {
       const { keyStore, trustStore, clientAuth } = key.startsWith('ssl.quorum.') ? tls.quorum : tls.client;
       const verifiesCallers = keyStore.location !== undefined && clientAuth !== 'none';
-      if (!verifiesCallers || value === '' || value === trustStore.location) return undefined;
+      if (!verifiesCallers || value === '' || resolve(value) === resolve(trustStore.location ?? '')) return undefined;
       return `is not supported: those who connect are verified with ${key.replace('server.', '')}, so name their CAs there`;
     }
     case 'ssl.authProvider':
@@ -51,9 +53,9 @@ export function lostProtection(key: string, value: string, { draft, keys }: Pars
 const SECURITY_WORD =
   /\b(?:ssl|m?tls|https|x509|crl|ocsp|(?:key|trust) ?store|secure|secret|sasl|auth|authentication|port address|http host)\b/;
 
-/** Keys that admit more, or only renew certificates, so that nothing is exposed without them. */
+/** Keys that admit more, configure a client, or only say how to load certificates. Nothing is exposed without them. */
 const PERMISSIVE =
-  /super|allowSasl|allowReverse|unification|reload|^(?:zookeeper\.)?(?:authProvider\.|sasl\.client|ssl\.client\.enable)/i;
+  /super|allowSasl|allowReverse|unification|reload|store\.type$|^(?:zookeeper\.)?(?:authProvider\.|sasl\.client|client\.secure$|ssl\.client\.enable)/i;
 
 /** Keys that restrict with the value false. */
 const SWITCHES_OFF = /(?:admin\.snapshot|DigestAuthenticationProvider)\.enabled$/;
@@ -63,7 +65,7 @@ const wordsOf = (key: string): string =>
 
 /** Whether an unknown key, or the known key that was probably `meant`, looks like a restriction. */
 export function looksProtective(key: string, value: string, meant = key): boolean {
-  if (PERMISSIVE.test(meant)) return false;
+  if (PERMISSIVE.test(meant) || (meant.endsWith('sasl.serverconfig') && value === 'Server')) return false;
   if (SWITCHES_OFF.test(meant)) return !isTrue(value);
   return !MEANS_OFF.test(value) && [key, meant].some((name) => SECURITY_WORD.test(wordsOf(name)));
 }

@@ -120,7 +120,7 @@ export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext =
   const members = new MemberLines();
   const properties = propertiesOf(text, '', found);
   const isDynamic = properties.some(({ key }) => key === 'dynamicConfigFile');
-  const keys = new Set(properties.map(({ key }) => key));
+  const keys = new Map(properties.map(({ key, value }) => [key, value]));
   for (const property of properties) {
     if (!MemberLines.has(property.key)) applySetting(property, draft, keys, found);
     else if (isDynamic) found.check(property, () => refuse('must be in the file that dynamicConfigFile names'));
@@ -165,7 +165,7 @@ function propertiesOf(text: string, file: string, found: Diagnostics): LocatedPr
 function applySetting(
   property: LocatedProperty,
   draft: ConfigDraft,
-  keys: ReadonlySet<string>,
+  keys: ReadonlyMap<string, string>,
   found: Diagnostics,
 ): void {
   const { key, value } = property;
@@ -178,8 +178,9 @@ function applySetting(
   // Without its members, each server would run alone and accept writes of its own.
   const isEssential =
     meant !== undefined && !keys.has(meant) && /^(?:dataDir|dynamicConfigFile|server\.\d+)$/.test(meant);
+  const isRepetition = meant !== undefined && keys.get(meant) === value;
   if (isEssential) found.errors.push(`${shown(property)} ${problem}`);
-  else if (!FOREIGN_COMMENT.test(key) && looksProtective(key, value, meant))
+  else if (!FOREIGN_COMMENT.test(key) && !isRepetition && looksProtective(key, value, meant))
     found.errors.push(`${shown(property)} ${problem}. It might be meant to restrict access, so correct or remove it`);
   else found.warn(property, problem);
 }

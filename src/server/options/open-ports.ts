@@ -46,7 +46,7 @@ export const instancePorts = (options: FleetOptions, fleet: ResolvedFleet): Port
   name: "the fleet's ports",
   host: widestHostOf(options, fleet.slots),
   gap: instanceGap(options, fleet),
-  remedy: `set host: '${LOOPBACK}' if all instances share a machine, or else give each the same random secret (a fleet that already runs without one must first deploy insecure: true, see docs/operations/security.md#rotate-the-secret)`,
+  remedy: `set host: '${LOOPBACK}' if all instances share a machine, or else give each the same random secret (a fleet that already runs with none or a weak one must first deploy insecure: true, see docs/operations/security.md#rotate-the-secret)`,
 });
 
 /** The client ports, by the option for their address. */

@@ -126,3 +126,14 @@ test("the file of ZooKeeper's container image, and a secured one, are accepted",
     server.1=zk1:2888:3888 & server.2=zk2:2888:3888 & server.3=zk3:2888:3888`;
   expect(parse(secured).warnings).toEqual([]);
 });
+
+test.each([
+  'client.secure=true',
+  'zookeeper.client.secure=true',
+  'zookeeper.ssl.keyStore.location=/own',
+  'ssl.keystore.type=PEM',
+  'zookeeper.sasl.serverconfig=Server',
+  'ssl.server.trustStore.location=/./servers',
+])('%s loses no protection, and only causes a warning', (line) => {
+  expect(parse(`${line} & ${TLS} & ${BASE}`).warnings).toEqual([expect.stringMatching(/^line 1: /)]);
+});

@@ -22,7 +22,7 @@ const member = (options: object, host = 'zk1') =>
 
 test('the refusal shows both ways, and how to make a secret', () => {
   expect(() => fleet({ secret: undefined })).toThrow(
-    /because option secret is not set.*random secret.*already runs without one must first deploy insecure: true.*openssl rand -hex 32.*insecure: true$/,
+    /because option secret is not set.*random secret.*already runs with none or a weak one must first deploy insecure: true.*openssl rand -hex 32.*insecure: true$/,
   );
 });
 
