@@ -1,6 +1,7 @@
 import { MultiError, type MultiOperation, type Session, ZabError } from '../../index.ts';
 import type { Change } from './differences.ts';
-import { batchesOf, operationsOf } from './operations.ts';
+import { batchesOf, isRace, operationsIn, operationsOf, type Step } from './operations.ts';
+import type { ImportPlan } from './plan.ts';
 import { causeText } from './report.ts';
 import { firstAcl, type WorkingAcl } from './working-acls.ts';
 
@@ -13,36 +14,70 @@ export interface ApplyOptions {
 /** How many working ACLs are replaced concurrently. */
 const IN_FLIGHT = 250;
 
-/** Makes the changes. If that fails midway, the error says how far it came. */
+/** How often a znode that clients keep changing is compared again. */
+const MAX_COMPARISONS = 10;
+
+/** Makes the changes, and resolves to those that it has made. If that fails midway, the error says how far it came. */
 export async function applyChanges(
   session: Session,
-  changes: readonly Change[],
+  plan: ImportPlan,
   working: ReadonlyMap<string, WorkingAcl>,
   { signal, onProgress }: ApplyOptions,
-): Promise<void> {
-  const total = changes.reduce((sum, change) => sum + operationCount(change, working), working.size);
+): Promise<Change[]> {
+  const made = new Set(plan.changes);
+  let total = plan.changes.reduce((sum, change) => sum + operationCount(change, working), working.size);
   let done = 0;
   const step = async (count: number, send: () => Promise<unknown>): Promise<void> => {
     if (signal.aborted) throw new ZabError('ABORTED', 'interrupted');
-    await send();
+    if (count > 0) await send();
     done += count;
     onProgress(done, total);
   };
+  /** A step that meets a change of the target gets a transaction of its own, so that its next try is quick. */
+  const send = async (batch: readonly Step[], comparisons = 0): Promise<void> => {
+    const operations = operationsIn(batch);
+    try {
+      await step(operations.length, () => commit(session, operations));
+    } catch (error) {
+      const at = outdatedIn(batch, error);
+      const { changes = [], operations: outdated = [] } = batch[at] ?? {};
+      const canRetry = changes.length > 0 && comparisons < MAX_COMPARISONS;
+      const again = canRetry ? await plan.again(changes[0]) : undefined;
+      // The ACLs are set before and after the transactions.
+      const hasAcl = ({ type, path }: Change): boolean => type === 'acl' || working.has(path);
+      if (again === undefined || [...changes, ...again].some(hasAcl)) throw error;
+      const steps = [...batchesOf(again, working)].flat();
+      for (const change of changes) made.delete(change);
+      for (const change of again) made.add(change);
+      total += operationsIn(steps).length - outdated.length;
+      await send(batch.slice(0, at));
+      await send(steps, comparisons + 1);
+      await send(batch.slice(at + 1));
+    }
+  };
   try {
     // First, so that new data is never stored under an old ACL.
-    for (const change of changes) {
+    for (const change of plan.changes) {
       if (change.type !== 'acl') continue;
       const acl = firstAcl(change.to, working);
       await step(1, () => session.setAcl(change.path, acl, { version: change.from.stat.aversion }));
     }
-    for (const batch of batchesOf(changes, working)) await step(batch.length, () => commit(session, batch));
+    for (const batch of batchesOf(plan.changes, working)) await send(batch);
     for (const pending = [...working]; pending.length > 0;) {
       const batch = pending.splice(-IN_FLIGHT);
       await step(batch.length, () => Promise.all(batch.map(([path, { after }]) => session.setAcl(path, after))));
     }
+    return [...made];
   } catch (error) {
     throw stopped(error, done, total, working.size > 0);
   }
+}
+
+/** The index of the step whose znode a client has changed, or -1 for any other error. */
+function outdatedIn(batch: readonly Step[], error: unknown): number {
+  if (!(error instanceof ZabError)) return -1;
+  const failed = operationsIn(batch)[error instanceof MultiError ? error.results.findIndex(Boolean) : 0];
+  return failed && isRace(failed, error) ? batch.findIndex(({ operations }) => operations.includes(failed)) : -1;
 }
 
 function operationCount(change: Change, working: ReadonlyMap<string, WorkingAcl>): number {

@@ -51,8 +51,14 @@ export class Comparison {
       ...members.flatMap((to) => compare(this.#counterpartOf(to), to, this.#options.hidesModes)),
     ];
     const altersUnit = extra.length > 0 || members.some(({ path }) => this.#portable.has(path));
-    const writes = this.#writesFor(unit, differences).map(
-      (change, i): Change => ({ ...change, altersUnit, transaction: i > 0 ? 'same' : undefined }),
+    const isTaken = own !== undefined && isAnotherJob(own, unit);
+    const writes = this.#writesFor(unit, differences, isTaken).map(
+      (change, i): Change => ({
+        ...change,
+        altersUnit,
+        deletesJob: isTaken && change.type === 'delete' && change.path === unit.path,
+        transaction: i > 0 ? 'same' : undefined,
+      }),
     );
     const recreated = new Set(writes.filter(({ type }) => type === 'create').map(({ path }) => path));
     const changes = [...differences.filter((change) => !isWrite(change) && !recreated.has(change.path)), ...writes];
@@ -69,10 +75,11 @@ export class Comparison {
    * The data of a job can change in place. Any other difference needs a write of all members: a key's are set, because
    * transactions rely on their versions, and a job's are created again.
    */
-  #writesFor(unit: Unit, differences: readonly Change[]): Change[] {
+  #writesFor(unit: Unit, differences: readonly Change[], isTaken: boolean): Change[] {
     const writes = differences.filter(isWrite);
     if (differences.some((change) => change.type === 'skip' && change.reason === 'ephemeral')) return [];
-    if (writes.every(({ type, path }) => !unit.isKey && type === 'data' && path === unit.path)) return writes;
+    if (writes.every(({ type, path }) => !unit.isKey && !isTaken && type === 'data' && path === unit.path))
+      return writes;
     const rewrites = membersOf(unit).flatMap((to): Change[] => {
       const { path } = to;
       const from = this.stored.get(path);
@@ -85,6 +92,15 @@ export class Comparison {
     });
     return [...writes.filter(({ type }) => type === 'delete'), ...rewrites];
   }
+}
+
+/** Names repeat after a queue was deleted, and in other queues. So a job is known by its id, or else by its data. */
+function isAnotherJob(own: Unit, wanted: Unit): boolean {
+  if (own.isKey || own.head === undefined || wanted.head === undefined) return false;
+  const [ownTag, tag] = [own, wanted].map(({ companions }) => companions.find(({ kind }) => kind === 'tag'));
+  return ownTag === undefined
+    ? !isSameData(own.head.data, wanted.head.data)
+    : !isSameData(ownTag.data, tag?.data ?? null);
 }
 
 /** Undefined if the name of the head tells the reason. */

@@ -9,6 +9,8 @@ export type Change = {
   readonly transaction?: 'same' | 'later';
   /** Set for the writes of a key or a job: whether the target has that unit, and not only void companions. */
   readonly altersUnit?: boolean;
+  /** Whether it deletes a job of the target that has only its name in common with the imported one. */
+  readonly deletesJob?: boolean;
 } & (
   | { readonly type: 'create'; readonly to: Znode }
   | { readonly type: 'data' | 'acl'; readonly from: StoredZnode; readonly to: Znode }

@@ -3,7 +3,7 @@ import type { Output } from '../output.ts';
 import { applyChanges } from './apply.ts';
 import { type Change, isConflict } from './differences.ts';
 import type { Ensemble } from './ensemble.ts';
-import { planChanges } from './plan.ts';
+import { type ImportPlan, planChanges } from './plan.ts';
 import { rehearse } from './rehearsal.ts';
 import { causeText, changeJson, changeText, skipNotes, summaryOf, summaryText } from './report.ts';
 import { counted, type Subtree } from './subtree.ts';
@@ -26,13 +26,14 @@ export async function importSubtree(
   output: Output,
 ): Promise<void> {
   const { isDryRun } = options;
-  const { changes, working } = await prepare(subtree, target, options, output).catch((error) => {
+  const { plan, working } = await prepare(subtree, target, options, output).catch((error) => {
     if (!(error instanceof ZabError)) throw error;
     throw new ZabError(error.code, `${causeText(error)}. Nothing was changed`, 'not-done', error.path);
   });
+  let { changes } = plan;
   if (!isDryRun) {
     const onProgress = (done: number, total: number): void => output.progress(`applied ${done} of ${total} operations`);
-    await interruptible((signal) => applyChanges(target.session, changes, working, { signal, onProgress }));
+    changes = await interruptible((signal) => applyChanges(target.session, plan, working, { signal, onProgress }));
     for (const note of skipNotes(changes)) output.note(note);
   }
   const summary = summaryOf(changes);
@@ -48,14 +49,15 @@ async function prepare(
   target: Ensemble,
   { isDryRun, onConflict, deletes, sequenceLimit }: ImportOptions,
   output: Output,
-): Promise<{ changes: readonly Change[]; working: ReadonlyMap<string, WorkingAcl> }> {
+): Promise<{ plan: ImportPlan; working: ReadonlyMap<string, WorkingAcl> }> {
   const { partOf } = subtree;
   if (partOf !== undefined) {
     const problem = `these znodes would lose the deadlines, ids or errors that the recipe at ${partOf} has for them`;
     throw new ZabError('BAD_ARGUMENTS', `${problem}: use all of ${partOf}, or remove "partOf" from an export`);
   }
   const onProgress = (count: number): void => output.progress(`compared ${counted(count)}`);
-  const changes = await planChanges(subtree, target, { keepsExisting: onConflict === 'keep', deletes, onProgress });
+  const plan = await planChanges(subtree, target, { keepsExisting: onConflict === 'keep', deletes, onProgress });
+  const { changes } = plan;
   if (isDryRun) await printChanges(changes, output);
   const conflicts = new Set(changes.filter(isConflict).map(({ path }) => path));
   if (onConflict === 'refuse' && conflicts.size > 0) {
@@ -65,6 +67,12 @@ async function prepare(
     if (isDryRun) output.note(`${problem}, so the real run needs ${choice}`);
     else throw new ZabError('NODE_EXISTS', `${problem}: see the differences with --dry-run, then pass ${choice}`);
   }
+  const jobs = deletes ? [] : changes.filter(({ deletesJob }) => deletesJob);
+  if (onConflict === 'overwrite' && jobs.length > 0) {
+    const problem = `the target has ${counted(jobs.length, 'other job')} under an imported name, such as ${jobs[0].path}`;
+    const advice = 'import to another path to get both, or pass --delete to lose those of the target';
+    throw new ZabError('NODE_EXISTS', `${problem}: ${advice}`);
+  }
   const steps = changes.reduce((sum, change) => (change.type === 'sequence' ? sum + change.to - change.from : sum), 0);
   if (steps > sequenceLimit) {
     const problem = `advancing the sequence counters takes ${steps} creations and deletions`;
@@ -73,7 +81,11 @@ async function prepare(
   }
   const working = await workingAcls(changes, target);
   await rehearse(target.session, changes, working, (count) => output.progress(`checked ${count} operations`));
-  return { changes, working };
+  const again: ImportPlan['again'] = async (outdated) => {
+    const current = await plan.again(outdated);
+    return onConflict === 'refuse' && current?.some(isConflict) ? undefined : current;
+  };
+  return { plan: { changes, again }, working };
 }
 
 async function printChanges(changes: readonly Change[], output: Output): Promise<void> {
@@ -85,7 +97,7 @@ async function printChanges(changes: readonly Change[], output: Output): Promise
 }
 
 /** The first SIGINT or SIGTERM aborts the signal, and the second one ends the process. */
-async function interruptible(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();
   const release = (): void => {
     process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
@@ -95,5 +107,5 @@ async function interruptible(work: (signal: AbortSignal) => Promise<void>): Prom
     controller.abort();
   };
   process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
-  await work(controller.signal).finally(release);
+  return work(controller.signal).finally(release);
 }

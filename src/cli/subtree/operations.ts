@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { type MultiOperation, OPEN_ACL } from '../../index.ts';
+import { type MultiOperation, OPEN_ACL, type ZabError } from '../../index.ts';
 import { refund } from '../../recipes/queues/attempt-count.ts';
 import { createAndDelete } from '../../recipes/runtime/znodes/own-znode.ts';
 import type { Change } from './differences.ts';
@@ -12,39 +12,42 @@ const BATCH_OPERATIONS = 1000;
 export const BATCH_BYTES: number = 256 * 1024;
 
 /** Operations that must share a transaction. */
-interface Step {
+export interface Step {
+  /** Empty for a step of a sequence counter. */
+  readonly changes: Change[];
   readonly operations: MultiOperation[];
   readonly startsTransaction?: boolean;
 }
 
 /** The transactions that make the changes, except those of ACLs, which cannot be part of a multi. */
-export function* batchesOf(
-  changes: readonly Change[],
-  working: ReadonlyMap<string, WorkingAcl>,
-): Generator<MultiOperation[]> {
-  let batch: MultiOperation[] = [];
-  let bytes = 0;
-  for (const { operations, startsTransaction } of stepsOf(changes, working)) {
+export function* batchesOf(changes: readonly Change[], working: ReadonlyMap<string, WorkingAcl>): Generator<Step[]> {
+  let batch: Step[] = [];
+  let [count, bytes] = [0, 0];
+  for (const step of stepsOf(changes, working)) {
+    const { operations, startsTransaction } = step;
+    if (operations.length === 0) continue;
     const size = totalSizeOf(operations);
     // A step that exceeds the limits is alone in its batch.
-    const isFull = batch.length + operations.length > BATCH_OPERATIONS || bytes + size > BATCH_BYTES;
+    const isFull = count + operations.length > BATCH_OPERATIONS || bytes + size > BATCH_BYTES;
     if ((isFull || startsTransaction) && batch.length > 0) {
       yield batch;
-      [batch, bytes] = [[], 0];
+      [batch, count, bytes] = [[], 0, 0];
     }
-    batch.push(...operations);
+    batch.push(step);
+    count += operations.length;
     bytes += size;
   }
   if (batch.length > 0) yield batch;
 }
 
 function* stepsOf(changes: readonly Change[], working: ReadonlyMap<string, WorkingAcl>): Generator<Step> {
-  let step: Step = { operations: [] };
+  let step: Step = { changes: [], operations: [] };
   for (const change of changes) {
     if (change.transaction !== 'same') {
       yield step;
-      step = { operations: [], startsTransaction: change.transaction === 'later' };
+      step = { changes: [], operations: [], startsTransaction: change.transaction === 'later' };
     }
+    step.changes.push(change);
     if (change.type === 'sequence') yield* advanceSequence(change.path, change.to - change.from);
     else step.operations.push(...operationsOf(change, working));
   }
@@ -72,8 +75,14 @@ export function operationsOf(change: Change, working: ReadonlyMap<string, Workin
 /** Only the creation of a child advances the counter. No client ever reads this one, because a step is atomic. */
 function* advanceSequence(parent: string, steps: number): Generator<Step> {
   const path = childPath(parent, `import-${randomUUID().slice(0, 8)}`);
-  for (let step = 0; step < steps; step++) yield { operations: createAndDelete(path) };
+  for (let step = 0; step < steps; step++) yield { changes: [], operations: createAndDelete(path) };
 }
+
+export const operationsIn = (batch: readonly Step[]): MultiOperation[] => batch.flatMap(({ operations }) => operations);
+
+/** Whether the servers' answer means that a client has changed the operation's znode since it was compared. */
+export const isRace = ({ type }: MultiOperation, { code }: ZabError): boolean =>
+  type === 'create' ? code === 'NODE_EXISTS' : code === 'NO_NODE' || code === 'BAD_VERSION';
 
 export const totalSizeOf = (operations: readonly MultiOperation[]): number =>
   operations.reduce((sum, operation) => sum + sizeOf(operation), 0);

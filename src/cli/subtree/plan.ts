@@ -6,7 +6,8 @@ import { worldPerms } from '../../tree/acl.ts';
 import { Comparison } from './comparison.ts';
 import type { Change } from './differences.ts';
 import type { Ensemble } from './ensemble.ts';
-import { lineOf, membersOf, roleOf, type Unit, unitsIn } from './recipe-units.ts';
+import { liveWalk } from './live-walk.ts';
+import { expiryPathOf, lineOf, membersOf, roleOf, type Unit, unitsIn } from './recipe-units.ts';
 import {
   ancestorsOf,
   byPath,
@@ -27,11 +28,15 @@ export interface PlanOptions {
   readonly onProgress: (count: number) => void;
 }
 
-/**
- * Compares a subtree with the target. The changes are in the order of their execution: parents are created first and
- * deleted last.
- */
-export async function planChanges(subtree: Subtree, target: Ensemble, options: PlanOptions): Promise<Change[]> {
+export interface ImportPlan {
+  /** In the order of their execution: parents are created first and deleted last. */
+  readonly changes: readonly Change[];
+  /** Compares the znode or the key of a change again. Undefined for a job, whose id can lead anywhere in its queue. */
+  again(outdated: Change): Promise<readonly Change[] | undefined>;
+}
+
+/** Compares a subtree with the target. */
+export async function planChanges(subtree: Subtree, target: Ensemble, options: PlanOptions): Promise<ImportPlan> {
   const { keepsExisting, deletes, onProgress } = options;
   const system = subtree.znodes.find(({ path }) => target.isSystemPath(path));
   if (system !== undefined)
@@ -40,20 +45,35 @@ export async function planChanges(subtree: Subtree, target: Ensemble, options: P
   const wanted = byPath(subtree.znodes);
   const units = unitsIn(wanted);
   const includes = deletes ? () => true : relevance(wanted, units);
-  const found = await target.walk(subtree.path, { includes, onProgress });
-  const comparison = new Comparison(wanted, found, { keepsExisting, hidesModes: target.hidesModes });
+  const found = await liveWalk(target, subtree.path, { includes, onProgress });
+  const comparisonWith = (znodes: readonly StoredZnode[]): Comparison =>
+    new Comparison(wanted, znodes, { keepsExisting, hidesModes: target.hidesModes });
+  const comparison = comparisonWith(found);
   const needsParents = found.length === 0 && subtree.znodes[0].mode !== 'ephemeral';
   const changes = [
     ...(needsParents ? await missingParents(subtree.znodes[0], target) : []),
     ...inArrivalOrder(changesOf(wanted, units, comparison)),
   ];
   const deleted = new Set(changes.filter(({ type }) => type === 'delete').map(({ path }) => path));
-  return [
-    ...changes,
-    ...sequenceChanges(subtree, comparison.stored, changes),
-    ...deletions(found.filter(({ path }) => deletes && !wanted.has(path) && !deleted.has(path))),
-  ];
+  const extra = found.filter(({ path }) => deletes && !wanted.has(path) && !deleted.has(path));
+  const read = async (...paths: (string | undefined)[]): Promise<StoredZnode[]> =>
+    (await Promise.all(paths.flatMap((path) => (path === undefined ? [] : target.read(path))))).filter((one) => !!one);
+  return {
+    changes: [...changes, ...sequenceChanges(subtree, comparison.stored, changes), ...deletions(extra)],
+    async again({ type, path, altersUnit }) {
+      if (type === 'delete' && altersUnit === undefined) return deletions(await read(path));
+      const head = headOf(path);
+      const [znode, unit] = [wanted.get(head), units.get(head)];
+      if (znode === undefined || (roleOf(znode) && !unit?.isKey)) return undefined;
+      // An expiry that is read first cannot be missing only because its key has just been deleted.
+      const current = comparisonWith(await read(expiryPathOf(head), head));
+      return unit === undefined ? current.ofZnode(znode) : current.ofUnit(unit);
+    },
+  };
 }
+
+/** The head of a companion whose name tells it, and otherwise `path` itself. */
+const headOf = (path: string): string => roleOf({ path, data: null, mode: 'persistent' })?.head ?? path;
 
 /** Whether a znode of the target is needed to compare the wanted ones. An id can lead to any element of its queue. */
 function relevance(wanted: ReadonlyMap<string, Znode>, units: ReadonlyMap<string, Unit>): (path: string) => boolean {
@@ -63,7 +83,7 @@ function relevance(wanted: ReadonlyMap<string, Znode>, units: ReadonlyMap<string
   return (path) =>
     wanted.has(path) ||
     split(path)[1] === MAP_INTERNALS ||
-    wanted.has(roleOf({ path, data: null, mode: 'persistent' })?.head ?? path) ||
+    wanted.has(headOf(path)) ||
     [path, ...ancestorsOf(path)].some((one) => inQueues.has(one));
 }
 

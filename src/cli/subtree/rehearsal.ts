@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { MultiError, type MultiOperation, type Session, ZabError } from '../../index.ts';
 import { hasCode } from '../has-code.ts';
 import type { Change } from './differences.ts';
-import { BATCH_BYTES, batchesOf, sizeOf, totalSizeOf } from './operations.ts';
+import { BATCH_BYTES, batchesOf, isRace, operationsIn, sizeOf, totalSizeOf } from './operations.ts';
 import { ancestorsOf } from './subtree.ts';
 import { firstAcl, type WorkingAcl } from './working-acls.ts';
 
@@ -34,7 +34,8 @@ export async function rehearse(
   const shortened = changes.map((change) => (change.type === 'sequence' ? { ...change, to: change.from + 1 } : change));
   const created = new Map<string, Creation>();
   let count = 0;
-  for (const batch of batchesOf(shortened, working)) {
+  for (const steps of batchesOf(shortened, working)) {
+    const batch = operationsIn(steps);
     for (const operation of batch) if (operation.type === 'create') created.set(operation.path, operation);
     await rehearseBatch(session, batch, created);
     count += batch.length;
@@ -45,7 +46,7 @@ export async function rehearse(
 async function rehearseBatch(
   session: Session,
   batch: readonly MultiOperation[],
-  created: ReadonlyMap<string, Creation>,
+  created: Map<string, Creation>,
 ): Promise<void> {
   const failing: MultiOperation = { type: 'check', path: `/${randomUUID()}` };
   const parents = missingAncestors(batch, created);
@@ -64,8 +65,9 @@ async function rehearseBatch(
     if (!(error instanceof MultiError)) throw error;
     const at = error.results.findIndex((result) => result !== null);
     if (operations[at] === failing) return;
-    // NOT_EMPTY is expected in a rehearsal: in the real run, an earlier batch has deleted the znode's children.
-    if (error.code !== 'NOT_EMPTY') throw error.results[at];
+    // In the real run, an earlier batch has deleted the children, and a znode that has changed is compared again.
+    if (error.code !== 'NOT_EMPTY' && !isRace(operations[at], error)) throw error.results[at];
+    if (operations[at].type === 'create') created.delete(operations[at].path);
     const rest = operations.slice(at + 1, -1);
     if (rest.length > 0) await rehearseBatch(session, rest, created);
   }

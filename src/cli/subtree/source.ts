@@ -10,10 +10,9 @@ import { findDeletions } from './deletion.ts';
 import { Ensemble, inBatches } from './ensemble.ts';
 import { type StatsOf, subtreeOf } from './exported.ts';
 import { hasHiddenDigest, readMode } from './file-format.ts';
+import { liveWalk } from './live-walk.ts';
 import { type MomentOptions, pastMoment } from './past-moment.ts';
 import { counted, isWithin, type StoredZnode, type Subtree, SYSTEM_PATH, withoutAcls } from './subtree.ts';
-import { withWholeKeys } from './whole-keys.ts';
-import { withWholeQueues } from './whole-queues.ts';
 
 /** Where to read a subtree, as the command line gives it. */
 export interface Source extends MomentOptions {
@@ -50,10 +49,7 @@ async function readEnsemble(ensemble: Ensemble, { path, ignoresAcls }: Source, o
   const { session } = ensemble;
   const zxid = session.lastZxid;
   const onProgress = (count: number): void => output.progress(`read ${counted(count)}`);
-  const walked = await ensemble.walk(path, { includes: () => true, onProgress });
-  const znodes = session.lastZxid.equals(zxid)
-    ? walked
-    : await withWholeQueues(ensemble, await withWholeKeys(ensemble, walked));
+  const znodes = await liveWalk(ensemble, path, { includes: () => true, onProgress });
   if (znodes.length === 0) throw new ZabError('NO_NODE', `${path} does not exist`);
   const hidden = ignoresAcls ? undefined : znodes.find(({ acl = [] }) => hasHiddenDigest(acl));
   if (hidden !== undefined) {

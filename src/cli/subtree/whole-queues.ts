@@ -49,7 +49,12 @@ async function readElements(ensemble: Ensemble, queue: string, znodes: Znodes): 
     return new Set(listed);
   }
   const problem = `the jobs of ${queue} move faster than they can be read`;
-  throw new ZabError('BAD_VERSION', `${problem}: use the data directory of a server as the source`, 'not-done', queue);
+  throw new ZabError(
+    'BAD_VERSION',
+    `${problem}: pause its workers, or export from a data directory`,
+    'not-done',
+    queue,
+  );
 }
 
 /** Resolves to false if the element is gone. It is read last, because its companions hold for as long as it exists. */

@@ -214,6 +214,70 @@ describe('jobs that meet those of the target', () => {
   });
 });
 
+it.each([[{}], [{ id: 'new' }]])(
+  'does not overwrite a new job %j that has the name of a deleted one',
+  async (options) => {
+    const path = `/reused${Object.keys(options).length}`;
+    const queue = queueAt(session, path);
+    await queue.put('old', 'id' in options ? { id: 'old' } : {});
+    const file = await exported(path);
+    await session.deleteTree(path);
+    await queue.put('new', options);
+    expect((await run('import', file, address, '--overwrite')).stderr).toContain('1 other job under an imported name');
+    const running = await queue.take();
+    expect(running.value).toBe('new');
+    expect((await run('import', file, address, '--overwrite', '--delete')).code).toBe(0);
+    await expect(running.done()).rejects.toThrow();
+    expect(await drained(session, path)).toMatchObject([{ value: 'old' }]);
+  },
+);
+
+describe('keys that change during an import', () => {
+  /** Changes the map after the import has compared it. */
+  async function importRacing(path: string, ...flags: string[]) {
+    await using map = await mapAt(path);
+    const keys = ['a', 'created', 'deleted', 'written', 'z'];
+    for (const key of keys) await map.set(key, 'old', { ttl: HOUR });
+    const file = await exported(path);
+    for (const key of ['a', 'created', 'z']) await map.delete(key);
+    if (flags.length > 0) for (const key of ['deleted', 'written', 'extra']) await map.set(key, 'new', { ttl: HOUR });
+    const { walk } = Ensemble.prototype;
+    using _ = vi.spyOn(Ensemble.prototype, 'walk').mockImplementationOnce(async function (...args) {
+      const found = await walk.apply(this, args);
+      await Promise.all([
+        map.set('created', 'newer'),
+        map.set('written', 'newer'),
+        map.delete('deleted'),
+        map.delete('extra'),
+      ]);
+      return found;
+    });
+    const result = await run('import', file, address, ...flags);
+    return { ...result, keys: await keysOf(session, path) };
+  }
+  const [old, newer] = [
+    ['old', 1],
+    ['newer', PERMANENT],
+  ];
+
+  it('are kept', async () => {
+    const { stdout, keys } = await importRacing('/race1', '--keep-existing');
+    expect(keys).toEqual({ a: old, created: newer, written: newer, z: old });
+    expect(stdout).toContain('created 4 znodes');
+  });
+
+  it('are overwritten and deleted', async () => {
+    const { code, keys } = await importRacing('/race2', '--overwrite', '--delete');
+    expect([code, keys]).toEqual([0, { a: old, created: old, deleted: old, written: old, z: old }]);
+  });
+
+  it('stop an import that has neither option', async () => {
+    const { stderr, keys } = await importRacing('/race3');
+    expect(stderr).toMatch(/NODE_EXISTS.*Nothing was changed/);
+    expect(keys).toEqual({ created: newer, written: newer });
+  });
+});
+
 it('imports a part of a recipe only if it loses nothing', async () => {
   await using map = await mapAt('/part/map');
   await Promise.all([map.set('expiring', '', { ttl: HOUR }), map.set('permanent', '')]);
