@@ -34,6 +34,13 @@ function unpack(release: string): { readonly folder: string; readonly expected: 
   return { folder, expected: JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as ExpectedFleet };
 }
 
+/** The export of this version adds the time of a dead letter to its failure record, which is as old. */
+function exportedData(release: string, path: string, { data, stat }: ExpectedFleet['tree'][string]): string | null {
+  if (release !== THIS_VERSION || !path.includes('/marks/failures/')) return data;
+  const record = JSON.parse(Buffer.from(data!, 'base64').toString());
+  return Buffer.from(JSON.stringify({ ...record, time: Number(stat.ctime) })).toString('base64');
+}
+
 describe.runIf(has('tar')).each(all)('the fleet of %s', (release) => {
   it('starts at other addresses with its identity, members, znodes and dead letters', async ({ onTestFinished }) => {
     const { folder, expected } = unpack(release);
@@ -81,7 +88,9 @@ describe.runIf(has('tar')).each(all)('the fleet of %s', (release) => {
     );
     expect(exported.length).toBeGreaterThan(5);
     expect(treeOf(node)).toMatchObject(
-      Object.fromEntries(exported.map(([path, { data, acl }]) => [path, { data, acl }])),
+      Object.fromEntries(
+        exported.map(([path, znode]) => [path, { data: exportedData(release, path, znode), acl: znode.acl }]),
+      ),
     );
   });
 });
