@@ -176,7 +176,8 @@ export const reusedAddress = accident(
       ]),
     );
     const servers = hosts.map((one, i) => specAt(one, ids[i]));
-    const second = hosts.map((one, i) => new Outsider(sim, one, { ...options, id: ids[i], servers }));
+    // The first two found their ensemble without the third.
+    const second = hosts.map((one, i) => new Outsider(sim, one, { ...options, id: ids[i], servers, autocreate: true }));
     const [a, b, heir] = second;
     await runEpoch([a, b], '/foreign');
     for (let i = chance.below(5); i > 0; i--) await runEpoch([a, b]);
