@@ -1,4 +1,4 @@
-/* What a reader adds to the files of the guide, by path. Each application has the route `/work/KIND` of work.mjs. */
+/* What a reader adds to the files of the guide, by path. Each application has the route `/start/KIND` of work.mjs. */
 
 /** The plugin is not awaited, so Fastify loads it after the code that follows. */
 export const FASTIFY_PLUGINS = `
@@ -6,7 +6,7 @@ import plugin from 'fastify-plugin';
 import { answer, closeDatabase } from './work.mjs';
 
 app.register(plugin(async (app) => void app.addHook('onClose', async () => closeDatabase())));
-app.post('/work/:kind', ({ params }) => answer(node, params.kind));
+app.post('/start/:kind', ({ params }) => answer(node, params.kind));
 `;
 
 export const NEST_FILES: Readonly<Record<string, string>> = {
@@ -48,7 +48,7 @@ export const NEST_FILES: Readonly<Record<string, string>> = {
     class WorkController {
       constructor(@Inject(ENSEMBLE) private readonly node: EnsembleNode) {}
 
-      @Post('work/:kind')
+      @Post('start/:kind')
       work(@Param('kind') kind: string) {
         return answer(this.node, kind);
       }
@@ -74,7 +74,7 @@ export const NEXT_FILES: Readonly<Record<string, string>> = {
       await (await ensemble()).session.set('/banner', await request.text());
       return new Response();
     }`,
-  'app/work/[kind]/route.js': `
+  'app/start/[kind]/route.js': `
     import { ensemble } from '../../../lib/ensemble.js';
     import { answer } from '../../../work.mjs';
 

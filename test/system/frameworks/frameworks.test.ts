@@ -73,8 +73,8 @@ async function serve(cwd: string, ...args: string[]): Promise<Server> {
 
 /** Signals a server twice during four jobs, a slow request and an endless one. */
 async function expectCleanShutdown({ child, ask }: Server): Promise<void> {
-  expect(await ask('POST', '/work/jobs')).toBe('started');
-  const [slow, endless] = ['slow', 'endless'].map((kind) => ask('POST', `/work/${kind}`).catch(() => 'disconnected'));
+  expect(await ask('POST', '/start/jobs')).toBe('started');
+  const [slow, endless] = ['slow', 'endless'].map((kind) => ask('POST', `/start/${kind}`).catch(() => 'disconnected'));
   await child.says(/(?:has started.*){6}/s);
   child.kill('SIGTERM');
   await child.says(/the signal has arrived/);
