@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { type ConnectOptions, compareZxid, formatZxid, Long, openAt, ZabError } from '../../index.ts';
-import { ignoring } from '../../recipes/runtime/retry.ts';
 import { findDirectories } from '../files/directories.ts';
 import { progressOn } from '../files/text.ts';
 import { unconfirmedState } from '../files/unconfirmed.ts';
@@ -69,7 +68,7 @@ async function readEnsemble(ensemble: Ensemble, { path, ignoresAcls }: Source, o
         'Read a data directory to get the state of one moment',
     );
   }
-  const statsOf: StatsOf = (paths) => inBatches(paths, (one) => session.exists(one).catch(ignoring('NO_AUTH')));
+  const statsOf: StatsOf = (paths) => inBatches(paths, (one) => session.exists(one));
   return subtreeOf(path, zxid, znodes, statsOf);
 }
 

@@ -5,7 +5,7 @@ import { SharedMap, text } from '../../../src/recipes/index.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from './in-process.ts';
 import { drained, HOUR, keysOf, queueAt } from './recipe-states.ts';
-import { closeAll, exportOf, fileWith, many, server } from './subtree-fixture.ts';
+import { ANN, closeAll, exportOf, fileWith, many, server } from './subtree-fixture.ts';
 
 afterAll(closeAll);
 
@@ -292,6 +292,14 @@ it('imports a part of a recipe only if it loses nothing', async () => {
   const { stdout } = await run('export', address, '/part/map/expiring');
   expect((await run('import', fileWith(stdout), address, '/single')).code).toBe(1);
   expect((await run('import', fileWith(stdout.replace(',"partOf":"/part/map"', '')), address, '/single')).code).toBe(0);
+});
+
+it('does not take a key whose expiry it may not read for a permanent one', async () => {
+  await using map = await mapAt('/hidden');
+  await map.set('key', '', { ttl: HOUR });
+  await session.setAcl('/hidden/.map/expires-key', [ANN]);
+  const copied = await run('copy', address, '/hidden/key', '/hidden2');
+  expect(copied).toMatchObject({ code: 1, stderr: expect.stringMatching(/NO_AUTH.*expires-key/) });
 });
 
 it('creates no open parent above a protected znode', async () => {
