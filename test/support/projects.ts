@@ -58,7 +58,7 @@ export const RUNTIME = [
   'test/unit/operations/admin/admin',
   'test/unit/operations/admin/https',
   'test/unit/operations/zoo-cfg/',
-  'test/unit/recipes/jobs',
+  'test/unit/recipes/runtime/jobs',
   'test/unit/testing/determinism',
   'test/unit/testing/explore',
   'test/unit/testing/test-ensemble',

@@ -10,7 +10,7 @@ import { runtimeOf } from './runtime.ts';
  * The others wait in the process, in order, where giving up is free. One that has spent half of its time there lets
  * the others go first.
  *
- * The figures in this file are from test/unit/recipes/capacity.long.test.ts, which requires 80% of a recipe's capacity
+ * The figures in this file are from test/unit/recipes/runtime/capacity.long.test.ts, which requires 80% of a recipe's capacity
  * at four times that load. Without admission a lock keeps 53%, a MultiLock 9%, and a semaphore and a latch under 1%.
  */
 

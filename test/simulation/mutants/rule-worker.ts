@@ -1,4 +1,4 @@
-import type { Rule } from '../../unit/recipes/contest.ts';
+import type { Rule } from '../../unit/recipes/support/contest.ts';
 import type { Report } from './hunt.ts';
 
 /*

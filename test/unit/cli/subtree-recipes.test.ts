@@ -3,7 +3,7 @@ import { afterAll, expect, it } from 'vitest';
 import { connect, openAt } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
-import { ACTIVITIES, EXCLUSIVE } from '../recipes/activities.ts';
+import { ACTIVITIES, EXCLUSIVE } from '../recipes/support/activities.ts';
 import { run } from './in-process.ts';
 import { STATES } from './recipe-states.ts';
 import { closeAll, server } from './subtree-fixture.ts';

@@ -13,7 +13,7 @@ export class Latency {
   /**
    * Whether a call is better left to time out. Under overload the oldest calls would otherwise time out in flight, one
    * batch after the other, and none would succeed: without this, `put` keeps 0% of its capacity at four times the load
-   * (test/unit/recipes/capacity.long.test.ts).
+   * (test/unit/recipes/runtime/capacity.long.test.ts).
    */
   isTooLate(wait: Wait | undefined, now: number): boolean {
     return wait !== undefined && wait.deadline - now < Math.min(2 * this.#typical, 3 * (now - wait.startedAt));

@@ -1,7 +1,7 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { Barrier, CountdownLatch, DoubleBarrier } from 'zab-ensemble/recipes';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { contest, type Rule } from '../contest.ts';
+import { contest, type Rule } from '../support/contest.ts';
 
 type Zxid = Session['id'];
 type Tree = ReturnType<Simulator['treeOf']>;

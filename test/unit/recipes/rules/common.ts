@@ -1,9 +1,9 @@
 import type { Clock } from 'zab-ensemble';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { backupOf } from '../../../simulation/sim/backup.ts';
-import { ACTIVITIES, type Activity, aborted, EXCLUSIVE, expected, type Part } from '../activities.ts';
-import { type Client, contest, KINDS, type Opening, type Rule } from '../contest.ts';
-import { ClearSignals } from '../signals.ts';
+import { ACTIVITIES, type Activity, aborted, EXCLUSIVE, expected, type Part } from '../support/activities.ts';
+import { type Client, contest, KINDS, type Opening, type Rule } from '../support/contest.ts';
+import { ClearSignals } from '../support/signals.ts';
 
 /* Rules that all recipes keep. Each process takes part in all of them at once. */
 

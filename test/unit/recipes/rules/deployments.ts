@@ -12,8 +12,8 @@ import {
 } from 'zab-ensemble/recipes';
 import { explore, type Program } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { aborted } from '../activities.ts';
-import type { Rule } from '../contest.ts';
+import { aborted } from '../support/activities.ts';
+import type { Rule } from '../support/contest.ts';
 
 /* A fleet with the default options, whose only faults are clean restarts and kills, one at a time. */
 

@@ -1,7 +1,7 @@
 import { ZabError } from 'zab-ensemble';
 import { Group, type KeptSession, Registration, type RegistrationState, ServiceDiscovery } from 'zab-ensemble/recipes';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { contest, type Rule } from '../contest.ts';
+import { contest, type Rule } from '../support/contest.ts';
 
 /** What this process has in a folder: a member of a group, or an instance of a service. */
 interface Entry {

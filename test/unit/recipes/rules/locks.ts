@@ -20,9 +20,9 @@ import {
   KINDS,
   type Operate,
   type Rule,
-} from '../contest.ts';
-import type { Operator } from '../operator.ts';
-import { ClearSignals } from '../signals.ts';
+} from '../support/contest.ts';
+import type { Operator } from '../support/operator.ts';
+import { ClearSignals } from '../support/signals.ts';
 
 type Token = Session['id'];
 

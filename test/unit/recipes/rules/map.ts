@@ -3,8 +3,8 @@ import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { json, SharedMap } from 'zab-ensemble/recipes';
 import type { ExploreOptions } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { type Client, type Contender, contest, distanceClients, KINDS, type Rule } from '../contest.ts';
-import { atOldServers, withoutEventZxids } from '../old-server.ts';
+import { type Client, type Contender, contest, distanceClients, KINDS, type Rule } from '../support/contest.ts';
+import { atOldServers, withoutEventZxids } from '../support/old-server.ts';
 
 type Tree = ReturnType<Simulator['treeOf']>;
 

@@ -2,8 +2,8 @@ import { compareZxid, type Session, ZabError, type ZnodeData } from 'zab-ensembl
 import { mirrorTree, type SubtreeReader, type TreeMirror } from 'zab-ensemble/recipes';
 import type { Chance, ExploreOptions } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { type Contender, contest, distanceClients, type Rule } from '../contest.ts';
-import { atOldServers, withoutEventZxids } from '../old-server.ts';
+import { type Contender, contest, distanceClients, type Rule } from '../support/contest.ts';
+import { atOldServers, withoutEventZxids } from '../support/old-server.ts';
 
 type Zxid = Session['id'];
 

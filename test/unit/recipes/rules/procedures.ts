@@ -1,6 +1,6 @@
 import { type Procedure, type Transaction, ZabError } from 'zab-ensemble';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { contest, type Rule, UNLIMITED } from '../contest.ts';
+import { contest, type Rule, UNLIMITED } from '../support/contest.ts';
 
 const ACCOUNTS = ['a', 'b', 'c', 'd'].map((name) => `/bank/${name}`);
 const START = 100;

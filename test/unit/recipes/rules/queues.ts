@@ -1,11 +1,11 @@
 import { type TreeReader, ZabError } from 'zab-ensemble';
 import { type Delivery, json, Queue, text } from 'zab-ensemble/recipes';
-import { expected as expectedOfActivity } from '../activities.ts';
-import { type Client, contest, type Rule } from '../contest.ts';
-import { IdHistory } from '../id-history.ts';
-import type { Operator } from '../operator.ts';
-import { QueueHistory } from '../queue-history.ts';
-import { ClearSignals } from '../signals.ts';
+import { expected as expectedOfActivity } from '../support/activities.ts';
+import { type Client, contest, type Rule } from '../support/contest.ts';
+import { IdHistory } from '../support/id-history.ts';
+import type { Operator } from '../support/operator.ts';
+import { QueueHistory } from '../support/queue-history.ts';
+import { ClearSignals } from '../support/signals.ts';
 
 const PATH = '/queue';
 const LIMIT = 20;

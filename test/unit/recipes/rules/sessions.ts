@@ -1,5 +1,5 @@
 import { type Session, ZabError } from 'zab-ensemble';
-import { contest, type Rule, UNLIMITED } from '../contest.ts';
+import { contest, type Rule, UNLIMITED } from '../support/contest.ts';
 
 const OUTAGES = ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'SESSION_MOVED', 'NODE_STOPPED', 'OPERATION_TIMEOUT'];
 

@@ -2,9 +2,9 @@ import { ZabError } from 'zab-ensemble';
 import { type Occurrence, Partitioner, Schedule, type Term } from 'zab-ensemble/recipes';
 import { shareSlots } from '../../../../src/recipes/partitioner/slot-gate.ts';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { contest, Departed, type Eventually, KINDS, type Rule } from '../contest.ts';
-import { ScheduleHistory } from '../schedule-history.ts';
-import { ClearSignals } from '../signals.ts';
+import { contest, Departed, type Eventually, KINDS, type Rule } from '../support/contest.ts';
+import { ScheduleHistory } from '../support/schedule-history.ts';
+import { ClearSignals } from '../support/signals.ts';
 
 const ITEMS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 

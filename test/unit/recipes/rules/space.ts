@@ -2,8 +2,8 @@ import { Queue, SharedMap, text } from 'zab-ensemble/recipes';
 import { explore } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { footprintOf } from '../../../../src/tree/footprint.ts';
-import type { Rule } from '../contest.ts';
-import { BUDGET, CEILING, fillUp } from '../full-tree.ts';
+import type { Rule } from '../support/contest.ts';
+import { BUDGET, CEILING, fillUp } from '../support/full-tree.ts';
 
 const JOBS = 30;
 const JOB = 'j'.repeat(10_000);

@@ -1,7 +1,7 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { decimal, json, Lock, Queue, SharedMap, text } from 'zab-ensemble/recipes';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { type Client, contest, distanceClients, KINDS, type Rule } from '../contest.ts';
+import { type Client, contest, distanceClients, KINDS, type Rule } from '../support/contest.ts';
 
 type Tree = ReturnType<Simulator['treeOf']>;
 

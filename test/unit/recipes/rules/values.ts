@@ -1,7 +1,7 @@
 import { compareZxid, ZabError } from 'zab-ensemble';
 import { Counter, decimal, IdAllocator, int, json, type LiveValue, SharedValue } from 'zab-ensemble/recipes';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { type Client, type Contender, contest, type Rule } from '../contest.ts';
+import { type Client, type Contender, contest, type Rule } from '../support/contest.ts';
 
 /** Errors that a failing ensemble may give. Resolves to whether the call may still have an effect. */
 function mayHappen(error: unknown): boolean {
