@@ -181,7 +181,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #ready = new ReadyCalls();
   #session: KeptNodeSession | null = null;
   #lastCxid = 0;
-  #starting: Promise<void> | null = null;
+  #starting: PromiseWithResolvers<void> | null = null;
   readonly #life = new NodeLifecycle();
   readonly #failure = new AbortController();
   #role: Role = 'stopped';
@@ -190,9 +190,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #members: Members;
   #ensembleId: string | undefined;
   #ports: EnsembleNode['ports'] = {};
-  #resolveReleased!: () => void;
-  #resolveStart: () => void = () => {};
-  #rejectStart: (error: unknown) => void = () => {};
+  readonly #release = Promise.withResolvers<void>();
 
   constructor(options: ResolvedOptions, engine: (hooks: ReplicaHooks) => Engine, extras: NodeExtras) {
     super(logListenerErrors(options.applicationLogger));
@@ -264,9 +262,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
     this.#tree = new LocalTree(this.#engine, options.clock);
     this.tree = this.#tree;
-    this.released = new Promise((resolve) => {
-      this.#resolveReleased = resolve;
-    });
+    this.released = this.#release.promise;
     this.closed = this.released.then(() => {
       if (this.#life.cause !== null) throw this.#life.cause;
     });
@@ -358,13 +354,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   #start(): Promise<void> {
     if (this.#life.state === 'stopped') return Promise.reject(stoppedError('not-done', this.#life.cause));
-    if (this.#starting !== null) return this.#starting;
+    if (this.#starting !== null) return this.#starting.promise;
     if (this.#sessions.drain.signal.aborted) return Promise.reject(stoppedError('not-done', null));
     this.#life.enter('starting');
-    this.#starting = new Promise((resolve, reject) => {
-      this.#resolveStart = resolve;
-      this.#rejectStart = reject;
-    });
+    this.#starting = Promise.withResolvers();
     const done = (error: Error | null) => {
       if (error !== null) this.#fail(error);
     };
@@ -377,7 +370,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     } catch (error) {
       this.#fail(error as Error);
     }
-    return this.#starting;
+    return this.#starting.promise;
   }
 
   /** Records an event loop stall, during which the replica could not run. */
@@ -470,7 +463,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#outage.clear();
     if (isRunning) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
-    this.#rejectStart(cause ?? stoppedError('not-done', null));
+    this.#starting?.reject(cause ?? stoppedError('not-done', null));
     this.#nodeWatches.end();
     this.#changes.end();
     this.#sessions.stop(cause);
@@ -484,7 +477,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const released = () => {
       this.#changeRole('stopped', undefined, this.#epoch);
       if (cause !== null) this.#refuseReads(cause);
-      this.#resolveReleased();
+      this.#release.resolve();
     };
     if (before === 'created') return released();
     this.#options.processMeter.stop();
@@ -783,7 +776,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     for (const holder of this.#holders) holder.resume();
     if (isFirst) this.#abandoned?.close();
     this.#startReport?.end();
-    this.#resolveStart();
+    this.#starting?.resolve();
     this.#ready.succeed();
     this.#notifyServices();
     this.emit('serving', true);

@@ -69,8 +69,7 @@ export class MemberSearch implements Abortable {
   /** The failures of the current pass. */
   #failures: QueryFailure[] = [];
   #query: MemberQuery | null = null;
-  #resolve!: (found: FoundEnsemble) => void;
-  #reject!: (error: ZabError) => void;
+  readonly #result = Promise.withResolvers<FoundEnsemble>();
 
   constructor({ servers, self, sole }: SearchTarget, parts: SearchDependencies) {
     const { transport, sockets, clock, random, signal } = parts;
@@ -79,10 +78,7 @@ export class MemberSearch implements Abortable {
     this.#queryParts = { self, random, dialer: dialerOf(transport) ?? { sockets, logins: null } };
     this.#servers = new ServerList({ servers, sockets, clock, random });
     this.#timer = new Timer(clock);
-    this.found = new Promise((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
-    });
+    this.found = this.#result.promise;
     if (signal?.aborted) this.aborted();
     else {
       listenToAbort(signal, this);
@@ -96,7 +92,7 @@ export class MemberSearch implements Abortable {
 
   #fail(error: ZabError): void {
     this.#end();
-    this.#reject(error);
+    this.#result.reject(error);
   }
 
   #end(): void {
@@ -123,7 +119,7 @@ export class MemberSearch implements Abortable {
     const servers = serversIn(config ?? '');
     if (servers === null) return this.#failed(server, { reason: 'its configuration cannot be read' });
     this.#end();
-    this.#resolve({ version: versionOf(config ?? '') ?? ZXID_NONE, servers, ensembleId: extension?.ensemble });
+    this.#result.resolve({ version: versionOf(config ?? '') ?? ZXID_NONE, servers, ensembleId: extension?.ensemble });
   }
 
   #failed(server: ServerEndpoint, failure: QueryFailure): void {
@@ -149,7 +145,7 @@ export class MemberSearch implements Abortable {
     const isRejected = failures.some(({ rejected }) => rejected !== undefined);
     if (this.#sole !== undefined && this.#hasQueriedSelf && !isRejected) {
       this.#end();
-      return this.#resolve({ version: ZXID_NONE, servers: [this.#sole.server] });
+      return this.#result.resolve({ version: ZXID_NONE, servers: [this.#sole.server] });
     }
     // Before the report, because a logger might abort the search.
     this.#timer.set(ROUND_DELAY, () => this.#queryNext());

@@ -15,25 +15,21 @@ interface PendingCall {
 export class CallbackWatch {
   readonly #clock: Clock;
   readonly #pending = new Set<PendingCall>();
-  readonly #violation: Promise<never>;
-  #reject: (error: Error) => void = () => {};
+  readonly #violation = Promise.withResolvers<never>();
   #timer: TimerHandle | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#violation = new Promise((_, reject) => {
-      this.#reject = reject;
-    });
-    this.#violation.catch(() => {});
+    this.#violation.promise.catch(() => {});
   }
 
   /** Settles like `work`, but rejects as soon as there is a violation. */
   during<T>(work: Promise<T>): Promise<T> {
-    return Promise.race([this.#violation, work]);
+    return Promise.race([this.#violation.promise, work]);
   }
 
   report(violation: Error): void {
-    this.#reject(violation);
+    this.#violation.reject(violation);
   }
 
   /** Expects the callback of a call, which must call the returned function. */
