@@ -9,12 +9,12 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test, type TestContext } from 'vitest';
 import { freePortRanges, freePorts } from '../support/ports.ts';
 
 const BODY = '{"percent":1}';
 
-async function startService(settings: NodeJS.ProcessEnv) {
+async function startService({ onTestFinished }: TestContext, settings: NodeJS.ProcessEnv) {
   const root = mkdtempSync(join(tmpdir(), 'zab-service-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true, maxRetries: 5 }));
   const outfile = join(root, 'service.mjs');
@@ -26,13 +26,13 @@ async function startService(settings: NodeJS.ProcessEnv) {
   return instance;
 }
 
-test('the service stores concurrent first writes, and survives bad requests', async () => {
+test.concurrent('the service stores concurrent first writes, and survives bad requests', async (context) => {
   const [port, metricsPort] = await freePorts(2);
   (
-    await startService({ SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}`, METRICS_PORT: `${metricsPort}` })
+    await startService(context, { SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}`, METRICS_PORT: `${metricsPort}` })
   ).stderr.resume();
   const url = `http://127.0.0.1:${port}`;
-  await expect.poll(() => fetch(`${url}/flags`).then(({ status }) => status), { timeout: 30_000 }).toBe(200);
+  await context.expect.poll(() => fetch(`${url}/flags`).then(({ status }) => status), { timeout: 30_000 }).toBe(200);
   expect((await fetch(`http://127.0.0.1:${metricsPort}/readyz`)).status).toBe(200);
   const flag = `${url}/flags/${encodeURIComponent('dark mode/eu')}`;
   const put = async (to: string, body: string) => (await fetch(to, { method: 'PUT', body })).status;
@@ -57,34 +57,34 @@ test('the service stores concurrent first writes, and survives bad requests', as
   expect((await fetch(flag)).status).toBe(404);
 });
 
-test('without DISCOVER the service does not start', async () => {
-  const instance = await startService({ HOST: '127.0.0.1', PORT: '0' });
+test.concurrent('without DISCOVER the service does not start', async (context) => {
+  const instance = await startService(context, { HOST: '127.0.0.1', PORT: '0' });
   const [log, exit] = await Promise.all([text(instance.stderr), once(instance, 'exit')]);
   expect([log, exit]).toEqual([expect.stringContaining('option discover: is undefined'), [1, null]]);
 });
 
-test('with ENSEMBLE_ID an empty instance waits for that ensemble', async () => {
+test.concurrent('with ENSEMBLE_ID an empty instance waits for that ensemble', async (context) => {
   const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
-  const { stderr } = await startService({ DISCOVER, SECRET: 'example', ENSEMBLE_ID: '0123456789abcdef' });
+  const { stderr } = await startService(context, { DISCOVER, SECRET: 'example', ENSEMBLE_ID: '0123456789abcdef' });
   let log = '';
   stderr.on('data', (chunk) => (log += chunk));
-  await expect.poll(() => log, { timeout: 60_000 }).toContain('no instance of ensemble 0123456789abcdef');
+  await context.expect.poll(() => log, { timeout: 60_000 }).toContain('no instance of ensemble 0123456789abcdef');
 });
 
-test('with BACKUP_DIR and an empty ENSEMBLE_ID, as in Compose, a fleet starts and takes a backup', async () => {
+test.concurrent('with BACKUP_DIR and an empty ENSEMBLE_ID, as in Compose, a fleet starts and takes a backup', async (context) => {
   const BACKUP_DIR = mkdtempSync(join(tmpdir(), 'zab-backups-'));
-  onTestFinished(() => rmSync(BACKUP_DIR, { recursive: true, force: true, maxRetries: 5 }));
+  context.onTestFinished(() => rmSync(BACKUP_DIR, { recursive: true, force: true, maxRetries: 5 }));
   const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
   const settings = { DISCOVER, SECRET: 'example', HOST: '127.0.0.1', PORT: '0', BACKUP_DIR, ENSEMBLE_ID: '' };
-  for (let i = 0; i < 3; i++) (await startService(settings)).stderr.resume();
-  await expect.poll(() => readdirSync(BACKUP_DIR).join(), { timeout: 60_000 }).toContain('backup.flags.');
+  for (let i = 0; i < 3; i++) (await startService(context, settings)).stderr.resume();
+  await context.expect.poll(() => readdirSync(BACKUP_DIR).join(), { timeout: 60_000 }).toContain('backup.flags.');
 });
 
 /* Process 1 of a container ignores a signal without a handler. Any other process is killed by it, and has no code. */
 
-test.skipIf(process.platform === 'win32')('the service handles SIGTERM while it waits for the others', async () => {
+test.concurrent.skipIf(process.platform === 'win32')('the service handles SIGTERM while it waits for the others', async (context) => {
   const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
-  const instance = await startService({ DISCOVER, SECRET: 'example' });
+  const instance = await startService(context, { DISCOVER, SECRET: 'example' });
   const exited = once(instance, 'exit');
   for await (const line of createInterface({ input: instance.stderr })) if (line.includes('waiting')) break;
   instance.kill('SIGTERM');
@@ -106,13 +106,13 @@ async function beginPut(port: number) {
 const serves = (port: number): Promise<boolean> =>
   fetch(`http://127.0.0.1:${port}/flags`, { method: 'HEAD' }).then(Boolean, () => false);
 
-test.skipIf(process.platform === 'win32')(
+test.concurrent.skipIf(process.platform === 'win32')(
   'a doubled SIGTERM ends it despite unused and stalled connections',
-  async () => {
+  async (context) => {
     const [port] = await freePorts(1);
-    const instance = await startService({ SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}` });
+    const instance = await startService(context, { SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}` });
     instance.stderr.resume();
-    await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(true);
+    await context.expect.poll(() => serves(port), { timeout: 60_000 }).toBe(true);
     await once(
       connect(port, '127.0.0.1').on('error', () => {}),
       'connect',
@@ -120,20 +120,20 @@ test.skipIf(process.platform === 'win32')(
     const [stalled, inFlight] = [await beginPut(port), await beginPut(port)];
     const exited = once(instance, 'exit');
     instance.kill('SIGTERM');
-    await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(false);
+    await context.expect.poll(() => serves(port), { timeout: 60_000 }).toBe(false);
     instance.kill('SIGTERM');
     inFlight.finish();
     expect(await Promise.all([inFlight.status, stalled.status, exited])).toEqual([200, 'no response', [0, null]]);
   },
 );
 
-test.skipIf(process.platform === 'win32')('a write without a quorum gets a response before the exit', async () => {
+test.concurrent.skipIf(process.platform === 'win32')('a write without a quorum gets a response before the exit', async (context) => {
   const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
   const ports = await freePorts(3);
-  const start = (port: number) => startService({ DISCOVER, SECRET: 'example', HOST: '127.0.0.1', PORT: `${port}` });
+  const start = (port: number) => startService(context, { DISCOVER, SECRET: 'example', HOST: '127.0.0.1', PORT: `${port}` });
   const [instance, ...others] = await Promise.all(ports.map(start));
   for (const { stderr } of [instance, ...others]) stderr.resume();
-  await expect.poll(() => serves(ports[0]), { timeout: 60_000 }).toBe(true);
+  await context.expect.poll(() => serves(ports[0]), { timeout: 60_000 }).toBe(true);
   await Promise.all(others.map((other) => other.kill('SIGKILL') && once(other, 'exit')));
   const { status, finish } = await beginPut(ports[0]);
   finish();

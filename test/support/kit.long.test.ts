@@ -23,8 +23,19 @@ describe('scopes', () => {
     expect(dirname(path)).toBe(shared);
   });
 
-  const fileScope = currentScope();
-  test.concurrent("a concurrent test uses the file's scope", () => expect(currentScope()).toBe(fileScope));
+  const [first, second] = [Promise.withResolvers<string>(), Promise.withResolvers<void>()];
+  test.concurrent('a concurrent test has a scope of its own', async () => {
+    await second.promise;
+    first.resolve(temporaryDirectory('kit', { parent: shared }));
+  });
+  test.concurrent('its end releases nothing of another', async () => {
+    const own = temporaryDirectory('kit', { parent: shared });
+    ofTests.push(own);
+    second.resolve();
+    const other = await first.promise;
+    await eventually('the other test has ended', () => !existsSync(other));
+    expect(existsSync(own)).toBe(true);
+  });
 
   test('a directory can belong to an outer scope, or to none', async () => {
     const scopes = [undefined, currentScope(), null];

@@ -1,5 +1,5 @@
 import { aroundAll, aroundEach } from 'vitest';
-import { beginScope, currentScope, inScope } from './scope.ts';
+import { beginScope, currentScope, inConcurrentScope, inScope } from './scope.ts';
 
 /*
  * Vitest runs this module before it loads each test file, also in a shared worker. The file's scope owns what the top
@@ -9,5 +9,7 @@ import { beginScope, currentScope, inScope } from './scope.ts';
 const endFile = beginScope();
 aroundAll((runFile) => runFile().finally(endFile));
 
-// Concurrent tests use the file's scope, so that the first to end does not release what the others still use.
-aroundEach((runTest, { task }) => (task.concurrent || currentScope().isShared ? runTest() : inScope(runTest)));
+aroundEach((runTest, { task }) => {
+  if (currentScope().isShared) return runTest();
+  return task.concurrent ? inConcurrentScope(runTest) : inScope(runTest);
+});

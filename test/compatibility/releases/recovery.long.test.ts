@@ -1,6 +1,7 @@
+import { afterTest } from '../../support/scope.ts';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { type EnsembleNode, type FleetOptions, systemClock } from '../../../src/index.ts';
 import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
@@ -26,16 +27,19 @@ import { releases } from './releases.ts';
 const THIS_VERSION = 'this version';
 const versions = readdirSync(releases).filter((name) => existsSync(join(releases, name, RECOVERY_FILE)));
 
+// These tests mostly wait for an embargo or for the watch of a store.
+vi.setConfig({ maxConcurrency: 8 });
+
 it('includes the first release that had automatic backups', () => expect(versions).toContain('37cbb266'));
 
 async function start(folder: string, count: number, options: Partial<FleetOptions> = {}): Promise<EnsembleNode> {
   const ports = await freePortRanges(count, 3);
   const nodes = await Promise.all(ports.map((_, i) => instanceIn(folder, i, ports, { selfRepair: false, ...options })));
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+  afterTest(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
   return nodes[0];
 }
 
-describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (version) => {
+describe.runIf(has('tar')).concurrent.each([...versions, THIS_VERSION])('a fleet of %s', (version) => {
   const folder = temporaryDirectory('release');
   const at = (name: string): string => join(folder, name);
   let expected: ExpectedRecovery;
@@ -45,6 +49,7 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
     runChildSync('tar', ['xzf', file, '-C', folder]);
     // Release 0.5.0 wrote no label, so its backups made by hand differ from its automatic ones only in their names.
     if (version === '37cbb266') copyAsMadeByHand(at('backups'), at('by-hand'));
+    copyAsMadeByHand(at('backups'), at('renamed'));
     expected = JSON.parse(readFileSync(at('expected.json'), 'utf8')) as ExpectedRecovery;
   });
 
@@ -101,7 +106,6 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
   // The automatic backups of these releases had no label.
   if (!['37cbb266', '8f3415c9', '2246a102'].includes(version))
     it('has an automatic backup that shows whose it is under any name', async () => {
-      copyAsMadeByHand(at('backups'), at('renamed'));
       const backups = { to: at('renamed'), restore: true, readOnly: true };
       const ports = await freePortRanges(1, 3);
       const other = await waitReason((more) => instanceIn(at('third'), 0, ports, { backups, name: 'other', ...more }));

@@ -1,7 +1,8 @@
+import { afterTest } from '../../support/scope.ts';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, memoryStorage } from '../../../src/index.ts';
 import { bundle } from '../../support/bundle.ts';
@@ -27,7 +28,7 @@ const FORMS = {
   async join(port: number) {
     const servers = [{ id: 1, ...at(port + 3) }];
     const member = createEnsembleNode({ id: 1, servers, reconfigEnabled: true, storage: memoryStorage() });
-    onTestFinished(() => member.stop());
+    afterTest(() => member.stop());
     await member.start();
     return { join: `${host}:${port + 5}`, self: at(port) };
   },
@@ -39,7 +40,7 @@ async function run(form: keyof typeof FORMS, more: object, handler = 'none'): Pr
   return new RunningChild(process.execPath, [PROGRAM, JSON.stringify(options), handler]).ended();
 }
 
-describe.each([
+describe.concurrent.each([
   ['single', false],
   ['single', true],
   ['member', false],
@@ -54,14 +55,14 @@ describe.each([
   test('a failure during the start only rejects the start', async () => {
     const [clientPort] = await freePortRanges(1, 1);
     const occupant = createServer().listen(clientPort, host);
-    onTestFinished(() => void occupant.close());
+    afterTest(() => void occupant.close());
     await once(occupant, 'listening');
     const ended = await run(form, { thread, clientPort, clientHost: host, releaseTimeout: 0 });
     expect(ended).toMatchObject({ code: 0, stdout: 'handled PORT_UNAVAILABLE\n' });
   });
 });
 
-test.each(['fatal', 'closed'])('a process that handles %s outlives its replica', async (handler) => {
+test.concurrent.each(['fatal', 'closed'])('a process that handles %s outlives its replica', async (handler) => {
   expect(await run('fleet', {}, handler)).toMatchObject({ code: 0, stdout: 'handled STORAGE_FAILED\n' });
 });
 

@@ -1,6 +1,7 @@
+import { afterTest } from '../../support/scope.ts';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, onTestFailed, test } from 'vitest';
+import { expect, test, type TestContext } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import {
   createEnsembleNode,
@@ -19,10 +20,7 @@ import { eventually } from '../../support/waiting.ts';
 
 /* A fleet on real sockets and disks that loses two disks, and gets empty instances in their place. */
 
-const stops: (() => Promise<void>)[] = [];
-afterEach(() => Promise.all(stops.splice(0).map((stop) => stop())));
-
-async function fleetWithOneDisk(optionsOf: (root: string, name: string) => Partial<FleetOptions> = () => ({})) {
+async function fleetWithOneDisk({ onTestFailed }: TestContext, optionsOf: (root: string, name: string) => Partial<FleetOptions> = () => ({})) {
   const root = temporaryDirectory('lost-disks');
   mkdirSync(join(root, 'store'));
   const ports = await freePortRanges(3, 3);
@@ -46,7 +44,7 @@ async function fleetWithOneDisk(optionsOf: (root: string, name: string) => Parti
       abort.abort();
       await (await settled)?.stop();
     };
-    stops.push(stop);
+    afterTest(stop);
     return { dataDir, started, stop };
   }
   const [survivor, ...lost] = [0, 1, 2].map((slot) => start(slot, `old${slot}`));
@@ -83,8 +81,8 @@ async function force(dataDir: string): Promise<string> {
 
 const withBackups = (root: string) => ({ backups: { to: join(root, 'store'), every: 1000, restore: true } });
 
-test('the loss of the last disk leads to a restore, also with a thread and a dataLogDir', async () => {
-  const { start, empty, lines } = await fleetWithOneDisk((root, name) => ({
+test.concurrent('the loss of the last disk leads to a restore, also with a thread and a dataLogDir', async (context) => {
+  const { start, empty, lines } = await fleetWithOneDisk(context, (root, name) => ({
     ...withBackups(root),
     thread: name === 'new1',
     dataLogDir: join(root, `${name}-log`),
@@ -93,8 +91,8 @@ test('the loss of the last disk leads to a restore, also with a thread and a dat
   expect(lines.filter((line) => line.includes('two ensembles'))).toEqual([]);
 });
 
-test('restarted instances wait with ensembleId, and restore without it', async () => {
-  const { start, empty, lines, ensembleId } = await fleetWithOneDisk(withBackups);
+test.concurrent('restarted instances wait with ensembleId, and restore without it', async (context) => {
+  const { start, empty, lines, ensembleId } = await fleetWithOneDisk(context, withBackups);
   await Promise.all(empty.map(({ stop }) => stop()));
   const pinned = [0, 1, 2].map((slot) => start(slot, `new${slot}`, { ensembleId }));
   await eventually('the advice', () => lines.some((line) => line.includes('remove the option ensembleId')));
@@ -102,14 +100,14 @@ test('restarted instances wait with ensembleId, and restore without it', async (
   await expectData([0, 1, 2].map((slot) => start(slot, `new${slot}`)));
 });
 
-test('the empty instances take the data that an operator has restored', async () => {
-  const { root, start, survivor, empty } = await fleetWithOneDisk();
+test.concurrent('the empty instances take the data that an operator has restored', async (context) => {
+  const { root, start, survivor, empty } = await fleetWithOneDisk(context);
   await restore(survivor.dataDir, join(root, 'seed'), { fs: nodeFileSystem(), clock: systemClock() });
   await expectData([start(0, 'seed'), ...empty]);
 });
 
-test.for([true, false])('a restored directory warns only of a later backup (later: %s)', async (isLater) => {
-  const { root, start, empty, lines } = await fleetWithOneDisk(withBackups);
+test.concurrent.for([true, false])('a restored directory warns only of a later backup (later: %s)', async (isLater, context) => {
+  const { root, start, empty, lines } = await fleetWithOneDisk(context, withBackups);
   await Promise.all(empty.map(({ stop }) => stop()));
   const store = join(root, 'store');
   const [{ name, origin, zxid }] = backupsAmong(readdirSync(store));
@@ -121,14 +119,14 @@ test.for([true, false])('a restored directory warns only of a later backup (late
   expect(warnings).toEqual(isLater ? [expect.stringContaining(later)] : []);
 });
 
-test('empty instances that were left running join a forced survivor', async () => {
-  const { start, survivor, empty } = await fleetWithOneDisk();
+test.concurrent('empty instances that were left running join a forced survivor', async (context) => {
+  const { start, survivor, empty } = await fleetWithOneDisk(context);
   await force(survivor.dataDir);
   await expectData([start(0, 'old0'), ...empty]);
 });
 
-test('the steps for a lost majority lead to one ensemble if discovery lists only running instances', async () => {
-  const { start, survivor, empty } = await fleetWithOneDisk();
+test.concurrent('the steps for a lost majority lead to one ensemble if discovery lists only running instances', async (context) => {
+  const { start, survivor, empty } = await fleetWithOneDisk(context);
   await Promise.all(empty.map(({ stop }) => stop()));
   expect(await force(survivor.dataDir)).toContain('Start empty instances only when this one runs');
   const [own, ...ports] = await freePortRanges(4, 3);

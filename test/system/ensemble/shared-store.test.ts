@@ -10,7 +10,7 @@ import { run } from '../../unit/cli/server-process.ts';
 
 /* A store of automatic backups that operators use too, on real disks. */
 
-test('each fleet restores its own latest backup, whoever took it', async () => {
+test.concurrent('each fleet restores its own latest backup, whoever took it', async () => {
   const root = temporaryDirectory('store');
   const to = join(root, 'backups');
   mkdirSync(to);
@@ -48,7 +48,7 @@ test('each fleet restores its own latest backup, whoever took it', async () => {
   );
 });
 
-test('an empty instance waits and says why, unless its store is there and has no data', async () => {
+test.concurrent('an empty instance waits and says why, unless its store is there and has no data', async () => {
   const root = temporaryDirectory('store');
   const [port] = await freePortRanges(1, 3);
   const start = (name: string, dataDir: string, options: object) =>
@@ -67,7 +67,7 @@ test('an empty instance waits and says why, unless its store is there and has no
   expect(await reason('shop', { storage: memoryStorage() }), 'after the watch').toContain('into a custom storage');
 });
 
-test('a live restore is followed by a backup, without waiting for the interval', async () => {
+test.concurrent('a live restore is followed by a backup, without waiting for the interval', async () => {
   const [dataDir, to] = [temporaryDirectory('data'), temporaryDirectory('store')];
   const [port] = await freePortRanges(1, 3);
   const options = {

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
@@ -36,7 +36,10 @@ async function startInstance(dataDir: string) {
   });
 }
 
-test.runIf(HAS_TOOLS).for(blocks.map(({ section, code }) => [section, code]))('%s', async ([, block]) => {
+// A block waits for about as long as it computes.
+vi.setConfig({ maxConcurrency: 2 });
+
+test.runIf(HAS_TOOLS).concurrent.for(blocks.map(({ section, code }) => [section, code]))('%s', async ([, block]) => {
   const directory = temporaryDirectory('commands');
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, name), text, { mode: 0o600 });
   mkdirSync(join(directory, 'backups'));

@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { blocksIn } from './blocks.ts';
 import { allBlocks, isProgram, unlisted } from './coverage.ts';
 import { SURROUNDINGS } from './fragments.ts';
@@ -26,7 +26,10 @@ const examples = unlisted(allBlocks()).filter(isProgram);
 const runner = new Runner();
 beforeAll(() => runner.build());
 
-test.for(examples.map((example) => [example.section, example] as const))('%s', async ([section, example]) => {
+// An example waits for about as long as it computes.
+vi.setConfig({ maxConcurrency: 2 });
+
+test.concurrent.for(examples.map((example) => [example.section, example] as const))('%s', async ([section, example]) => {
   const surroundings = example.language === 'js' ? SURROUNDINGS[section] : undefined;
   const { before = '', after = '', edit: [from, to] = ['', ''], until = ENDLESS[section] } = surroundings ?? {};
   expect(example.code).toContain(from);

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { eventually, passes } from '../../support/waiting.ts';
 import { blocksOf } from './blocks.ts';
 import { HAS_TOOLS, Project, type Terminal } from './project.ts';
@@ -32,7 +32,10 @@ const prints = (terminal: Terminal, text: string | RegExp): Promise<true> =>
     passes(() => expect(terminal.output).toMatch(text)),
   );
 
-describe.runIf(HAS_TOOLS)('as printed', () => {
+// These tests mostly wait for elections and timeouts.
+vi.setConfig({ maxConcurrency: 3 });
+
+describe.runIf(HAS_TOOLS).concurrent('as printed', () => {
   test.for(['README.md', FIRST, TEST])('the commands of %s succeed', async (page) => {
     expect(commandsOf(page)).toContain('node ');
     await (await newProject()).run(commandsOf(page));
@@ -43,7 +46,7 @@ describe.runIf(HAS_TOOLS)('as printed', () => {
   });
 });
 
-describe.runIf(HAS_TOOLS)('with faults', () => {
+describe.runIf(HAS_TOOLS).concurrent('with faults', () => {
   test('the service of the README loses no write when each instance is killed in turn', async () => {
     const project = await newProject();
     const ports = [8081, 8082, 8083];
@@ -107,7 +110,7 @@ describe.runIf(HAS_TOOLS)('with faults', () => {
   });
 });
 
-describe.runIf(HAS_TOOLS)('the shop', () => {
+describe.runIf(HAS_TOOLS).concurrent('the shop', () => {
   test('serves, runs its job and ends on SIGTERM, even with a connection that is never used', async () => {
     const project = await newProject();
     const terminal = await project.run(commandsOf(SERVICE));
@@ -134,7 +137,7 @@ describe.runIf(HAS_TOOLS)('the shop', () => {
   });
 });
 
-describe.runIf(HAS_TOOLS)('the shop in production', () => {
+describe.runIf(HAS_TOOLS).concurrent('the shop in production', () => {
   test('serves probes, shows its health only with the secret, and can be backed up', async () => {
     const project = await newProject();
     const overview = 'curl -s -H "Authorization: secret $ZAB_CLIENT_SECRET" 127.0.0.1:9081/api/overview';
