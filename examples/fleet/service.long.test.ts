@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { expect, test, type TestContext } from 'vitest';
+import { expect, type TestContext, test } from 'vitest';
 import { freePortRanges, freePorts } from '../support/ports.ts';
 
 const BODY = '{"percent":1}';
@@ -82,14 +82,17 @@ test.concurrent('with BACKUP_DIR and an empty ENSEMBLE_ID, as in Compose, a flee
 
 /* Process 1 of a container ignores a signal without a handler. Any other process is killed by it, and has no code. */
 
-test.concurrent.skipIf(process.platform === 'win32')('the service handles SIGTERM while it waits for the others', async (context) => {
-  const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
-  const instance = await startService(context, { DISCOVER, SECRET: 'example' });
-  const exited = once(instance, 'exit');
-  for await (const line of createInterface({ input: instance.stderr })) if (line.includes('waiting')) break;
-  instance.kill('SIGTERM');
-  expect(await exited).toEqual([0, null]);
-});
+test.concurrent.skipIf(process.platform === 'win32')(
+  'the service handles SIGTERM while it waits for the others',
+  async (context) => {
+    const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
+    const instance = await startService(context, { DISCOVER, SECRET: 'example' });
+    const exited = once(instance, 'exit');
+    for await (const line of createInterface({ input: instance.stderr })) if (line.includes('waiting')) break;
+    instance.kill('SIGTERM');
+    expect(await exited).toEqual([0, null]);
+  },
+);
 
 /** Resolves once the service is handling the request, whose body is still to be sent. */
 async function beginPut(port: number) {
@@ -127,16 +130,20 @@ test.concurrent.skipIf(process.platform === 'win32')(
   },
 );
 
-test.concurrent.skipIf(process.platform === 'win32')('a write without a quorum gets a response before the exit', async (context) => {
-  const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
-  const ports = await freePorts(3);
-  const start = (port: number) => startService(context, { DISCOVER, SECRET: 'example', HOST: '127.0.0.1', PORT: `${port}` });
-  const [instance, ...others] = await Promise.all(ports.map(start));
-  for (const { stderr } of [instance, ...others]) stderr.resume();
-  await context.expect.poll(() => serves(ports[0]), { timeout: 60_000 }).toBe(true);
-  await Promise.all(others.map((other) => other.kill('SIGKILL') && once(other, 'exit')));
-  const { status, finish } = await beginPut(ports[0]);
-  finish();
-  instance.kill('SIGTERM');
-  expect(await Promise.all([status, once(instance, 'exit')])).toEqual([503, [0, null]]);
-});
+test.concurrent.skipIf(process.platform === 'win32')(
+  'a write without a quorum gets a response before the exit',
+  async (context) => {
+    const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
+    const ports = await freePorts(3);
+    const start = (port: number) =>
+      startService(context, { DISCOVER, SECRET: 'example', HOST: '127.0.0.1', PORT: `${port}` });
+    const [instance, ...others] = await Promise.all(ports.map(start));
+    for (const { stderr } of [instance, ...others]) stderr.resume();
+    await context.expect.poll(() => serves(ports[0]), { timeout: 60_000 }).toBe(true);
+    await Promise.all(others.map((other) => other.kill('SIGKILL') && once(other, 'exit')));
+    const { status, finish } = await beginPut(ports[0]);
+    finish();
+    instance.kill('SIGTERM');
+    expect(await Promise.all([status, once(instance, 'exit')])).toEqual([503, [0, null]]);
+  },
+);

@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
-import { filesOf, QUICK_SAMPLES, RUNTIME, STABLE_INTEROP } from '../support/projects.ts';
+import { filesOf, projectOf, QUICK_SAMPLES, RUNTIME, STABLE_INTEROP } from '../support/projects.ts';
 import { SLOW } from '../support/slow-first.ts';
 import { listFiles, readText } from './files.ts';
 
+const script = readText('.ci/run');
+
 /** `.ci/run` without its comments and the functions that only `--full` calls. */
-const gate = readText('.ci/run')
-  .replace(/^(?:fresh_seeds|beyond_the_gate)\(\) \{$.*?^\}$/gms, '')
+const gate = script
+  .replace(/^part_\w+\(\) \{$.*?^\}$/gms, '')
   .split('\n')
   .filter((line) => !/^\s*#/.test(line));
 
@@ -32,6 +34,26 @@ test('the gate names the first seed of its simulations, which would otherwise fo
 });
 
 test('only --full calls the functions that these checks omit', () => {
-  const calls = gate.filter((line) => /fresh_seeds|beyond_the_gate/.test(line));
-  expect(calls).toEqual(['if [ "$full" = yes ]; then beyond_the_gate; fi']);
+  const calls = gate.filter((line) => line.includes('part_'));
+  expect(calls).toEqual([expect.stringMatching(/^for part in "\$\{chosen\[@]}"/)]);
+});
+
+test('--full lists every part', () => {
+  const defined = script.match(/(?<=^part_)\w+/gm);
+  expect(/^readonly parts=\((.*)\)$/m.exec(script)![1].split(' ')).toEqual(defined);
+});
+
+test('each quick, long and thorough file is in one part of --full', () => {
+  const folders = script
+    .match(/(?<=^ {2}thorough_tests \w+ ).*/gm)!
+    .flatMap((line) => line.split(' '))
+    .flatMap(
+      (word) =>
+        /\{(.*)}/
+          .exec(word)?.[1]
+          .split(',')
+          .map((name) => word.replace(/\{.*}/, name)) ?? word,
+    );
+  const files = listFiles().filter((path) => path.endsWith('.test.ts') && /quick|long|isolated/.test(projectOf(path)));
+  expect(files.filter((path) => folders.filter((folder) => path.includes(folder)).length !== 1)).toEqual([]);
 });

@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { IS_THOROUGH } from './thorough.ts';
 
 /* Which test file belongs to which run (docs/internals/contributing.md#writing-tests). Paths start at the root. */
 
@@ -19,7 +20,7 @@ const PROJECTS = {
   s3: /^test\/system\/s3\//,
   // It installs large frameworks, so only `.ci/run --full` runs it.
   frameworks: /^test\/system\/frameworks\//,
-  isolated: /\.isolated\.test\.ts$/,
+  isolated: /\.(?:isolated|thorough)\.test\.ts$/,
   long: /\.long\.test\.ts$|^test\/(?:repo|system\/(?:corruption|ensemble|manual)|unit\/(?:cli|server\/thread))\//,
   quick: /./,
 };
@@ -37,7 +38,10 @@ const pathsIn = (folder: string): string[] =>
   );
 
 export const filesOf = (project: Project): string[] =>
-  ['test', 'examples'].flatMap(pathsIn).filter((path) => path.endsWith('.test.ts') && projectOf(path) === project);
+  ['test', 'examples']
+    .flatMap(pathsIn)
+    .filter((path) => path.endsWith('.test.ts') && projectOf(path) === project)
+    .filter((path) => IS_THOROUGH || !path.endsWith('.thorough.test.ts'));
 
 /**
  * The files that start with one of these paths depend most on the version of Node.js: they use its sockets, TLS, files,

@@ -18,9 +18,9 @@ export const SLOW: readonly string[] = [
   'test/compatibility/package/git.test.ts',
   'test/system/manual/examples.test.ts',
   'test/system/manual/own-service.test.ts',
-  'test/system/manual/deployment.test.ts',
+  'test/system/manual/deployment.thorough.test.ts',
   'test/unit/testing/planted-bugs.long.test.ts',
-  'test/system/corruption/sweep.test.ts',
+  'test/system/corruption/sweep.thorough.test.ts',
   'test/simulation/mutants/hunt.long.test.ts',
 ];
 

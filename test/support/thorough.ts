@@ -1,6 +1,9 @@
-/* Every behaviour has a fixed case that always runs. `THOROUGH=1` adds further seeds, sizes and combinations. */
+/* Each family of faults has a case that always runs. `THOROUGH=1` adds further cases, seeds, sizes and combinations. */
 
 export const IS_THOROUGH: boolean = Boolean(process.env.THOROUGH);
+
+/** Declares a test or a suite only in a thorough run: `thorough(test)('name', …)`. */
+export const thorough = <Declare>(declare: Declare): Declare | (() => void) => (IS_THOROUGH ? declare : () => {});
 
 /** The cases that every run has, followed in a thorough run by the others. */
 export const some = <T>(always: readonly T[], also: readonly T[]): readonly T[] =>

@@ -1,4 +1,3 @@
-import { afterTest } from '../../support/scope.ts';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
@@ -15,6 +14,7 @@ import { signerOf } from '../../../src/recipes/locks/signature.ts';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { afterTest } from '../../support/scope.ts';
 import { waitReason } from '../../support/wait-reason.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { instanceIn } from './fleet.ts';

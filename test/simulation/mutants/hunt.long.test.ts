@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { some } from '../../support/thorough.ts';
+import { some, thorough } from '../../support/thorough.ts';
 import { buildWith, type Change } from './build.ts';
 import { hunt } from './hunt.ts';
 import { mutants } from './list.ts';
@@ -24,7 +24,7 @@ async function built(...changes: Change[]): Promise<string> {
   return text;
 }
 
-describe('a build', () => {
+thorough(describe)('a build', () => {
   it('contains the mutation, and is the unchanged code without one', { timeout: 2 * MINUTES }, async () => {
     const { file, find, replace } = named('commit without a quorum');
     const sound = await built();
@@ -61,12 +61,12 @@ describe('a hunt', () => {
     expect(await hunt(null, [1], mutant)).toEqual({ seeds: 1, seed: 1, failure: null });
   });
 
-  it('finds nothing in the unmutated code', { timeout: 3 * MINUTES }, async () => {
+  thorough(it)('finds nothing in the unmutated code', { timeout: 3 * MINUTES }, async () => {
     const seeds = some([1], [2]);
     expect(await hunt(null, seeds)).toEqual({ seeds: seeds.length, seed: seeds.at(-1), failure: null });
   });
 
-  it('is undecided if its time runs out', { timeout: 2 * MINUTES }, async () => {
+  thorough(it)('is undecided if its time runs out', { timeout: 2 * MINUTES }, async () => {
     const end = await hunt(null, [1, 2, 3, 4, 5, 6], { plan: 'busy-cleaner' }, 0);
     expect([end.seeds, verdictOf({ seeds: 1 }, end)]).toEqual([1, 'undecided']);
   });
@@ -80,7 +80,7 @@ describe('a hunt', () => {
     expect(verdictOf({ seeds: 10 }, { seeds, seed: seeds, failure })).toBe(verdict);
   });
 
-  it('counts a process exit as a kill', { timeout: 2 * MINUTES }, async () => {
+  thorough(it)('counts a process exit as a kill', { timeout: 2 * MINUTES }, async () => {
     const start = 'start(done: (error: Error | null) => void): void {';
     const change = { file: 'src/server/replica/replica.ts', find: start, replace: `${start} process.exit(3);` };
     expect((await hunt(change, [1])).failure).toContain('the process ended');

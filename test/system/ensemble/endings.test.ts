@@ -1,4 +1,3 @@
-import { afterTest } from '../../support/scope.ts';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
@@ -8,6 +7,7 @@ import { createEnsembleNode, memoryStorage } from '../../../src/index.ts';
 import { bundle } from '../../support/bundle.ts';
 import { type Ended, RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { afterTest } from '../../support/scope.ts';
 
 /* How a node ends if the application does not say: after a failure, and at the end of an `await using` block. */
 

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { backup, createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { THREAD_FIRST } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/in-process.ts';
 
@@ -48,7 +49,7 @@ async function post(node: EnsembleNode, file: string, query = ''): Promise<objec
 const refusal = (source: string, target: string): unknown =>
   expect.stringContaining(`The backup is of the fleet ${source}, but this ensemble is ${target}. Nothing was changed`);
 
-describe.each([false, true])('with thread %s', (thread) => {
+describe.each(THREAD_FIRST)('with thread %s', (thread) => {
   test("a fleet refuses another fleet's backup, and can restore its own right afterwards", async () => {
     const dataDir = temporaryDirectory('blog');
     await using blog = await start('blog', { dataDir, thread });

@@ -7,6 +7,7 @@ import { connect, createEnsembleNode } from '../../../src/index.ts';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { thorough } from '../../support/thorough.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { ServerProcess } from '../../unit/cli/server-process.ts';
 
@@ -36,7 +37,7 @@ function resume(): void {
   closeSync(fd);
 }
 
-test.runIf(has('mkfifo'))('the server logs a hung write and ends on a doubled SIGTERM', async () => {
+thorough(test.runIf(has('mkfifo')))('the server logs a hung write and ends on a doubled SIGTERM', async () => {
   const [clientPort] = await freePorts(1);
   const file = join(folder, 'zoo.cfg');
   await writeFile(

@@ -1,7 +1,6 @@
-import { afterTest } from '../../support/scope.ts';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test, type TestContext } from 'vitest';
+import { expect, type TestContext, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import {
   createEnsembleNode,
@@ -16,11 +15,15 @@ import { restore } from '../../../src/operations/archive/restore.ts';
 import { backupName, backupsAmong } from '../../../src/operations/archive/store/backup-names.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { afterTest } from '../../support/scope.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /* A fleet on real sockets and disks that loses two disks, and gets empty instances in their place. */
 
-async function fleetWithOneDisk({ onTestFailed }: TestContext, optionsOf: (root: string, name: string) => Partial<FleetOptions> = () => ({})) {
+async function fleetWithOneDisk(
+  { onTestFailed }: TestContext,
+  optionsOf: (root: string, name: string) => Partial<FleetOptions> = () => ({}),
+) {
   const root = temporaryDirectory('lost-disks');
   mkdirSync(join(root, 'store'));
   const ports = await freePortRanges(3, 3);
@@ -106,18 +109,21 @@ test.concurrent('the empty instances take the data that an operator has restored
   await expectData([start(0, 'seed'), ...empty]);
 });
 
-test.concurrent.for([true, false])('a restored directory warns only of a later backup (later: %s)', async (isLater, context) => {
-  const { root, start, empty, lines } = await fleetWithOneDisk(context, withBackups);
-  await Promise.all(empty.map(({ stop }) => stop()));
-  const store = join(root, 'store');
-  const [{ name, origin, zxid }] = backupsAmong(readdirSync(store));
-  await restore(join(store, name), join(root, 'seed'), { fs: nodeFileSystem(), clock: systemClock() });
-  const later = backupName(origin!.fleet, origin!.ensembleId, zxid.add(1), origin!.time);
-  if (isLater) writeFileSync(join(store, later), '');
-  await expectData(['seed', 'fresh1', 'fresh2'].map((directory, slot) => start(slot, directory)));
-  const warnings = lines.filter((line) => line.includes('can have later writes'));
-  expect(warnings).toEqual(isLater ? [expect.stringContaining(later)] : []);
-});
+test.concurrent.for([true, false])(
+  'a restored directory warns only of a later backup (later: %s)',
+  async (isLater, context) => {
+    const { root, start, empty, lines } = await fleetWithOneDisk(context, withBackups);
+    await Promise.all(empty.map(({ stop }) => stop()));
+    const store = join(root, 'store');
+    const [{ name, origin, zxid }] = backupsAmong(readdirSync(store));
+    await restore(join(store, name), join(root, 'seed'), { fs: nodeFileSystem(), clock: systemClock() });
+    const later = backupName(origin!.fleet, origin!.ensembleId, zxid.add(1), origin!.time);
+    if (isLater) writeFileSync(join(store, later), '');
+    await expectData(['seed', 'fresh1', 'fresh2'].map((directory, slot) => start(slot, directory)));
+    const warnings = lines.filter((line) => line.includes('can have later writes'));
+    expect(warnings).toEqual(isLater ? [expect.stringContaining(later)] : []);
+  },
+);
 
 test.concurrent('empty instances that were left running join a forced survivor', async (context) => {
   const { start, survivor, empty } = await fleetWithOneDisk(context);

@@ -12,6 +12,7 @@ import {
 } from '../../../src/index.ts';
 import { bundle } from '../../support/bundle.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { THREAD_FIRST } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /* Nodes whose option `storage` comes or goes while they keep their `dataDir`. */
@@ -62,7 +63,7 @@ const FORMS: Record<string, () => Promise<object>> = {
   'an instance': fleet,
 };
 
-describe.each([false, true])('with thread %s', (thread) => {
+describe.each(THREAD_FIRST)('with thread %s', (thread) => {
   /** The options for a storage that keeps its data in `directory`. A thread uses the directory of the last call. */
   function storageIn(directory: string): object {
     if (!thread) return { storage: new Proxy(fileStorage({ dataDir: directory }), { get: boundMember }) };

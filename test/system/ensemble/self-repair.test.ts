@@ -4,6 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, DataError, memoryStorage } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { THREAD_FIRST } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /* A corrupt log, on real sockets and disks. */
@@ -43,7 +44,7 @@ async function corrupted(size) {
   return { member, files, ensembleId: nodes[0].ensembleId };
 }
 
-test.each([false, true])('a corrupt member waits for a healthy quorum and resumes (thread: %s)', async (thread) => {
+test.each(THREAD_FIRST)('a corrupt member waits for a healthy quorum and resumes (thread: %s)', async (thread) => {
   const { member, files, ensembleId } = await corrupted(3);
   const refused = member(1, { thread });
   await expect(refused.start()).rejects.toBeInstanceOf(DataError);

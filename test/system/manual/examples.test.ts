@@ -29,12 +29,15 @@ beforeAll(() => runner.build());
 // An example waits for about as long as it computes.
 vi.setConfig({ maxConcurrency: 2 });
 
-test.concurrent.for(examples.map((example) => [example.section, example] as const))('%s', async ([section, example]) => {
-  const surroundings = example.language === 'js' ? SURROUNDINGS[section] : undefined;
-  const { before = '', after = '', edit: [from, to] = ['', ''], until = ENDLESS[section] } = surroundings ?? {};
-  expect(example.code).toContain(from);
-  await runner.run({ section, code: `${before}\n${example.code.replace(from, to)}${after}` }, until);
-});
+test.concurrent.for(examples.map((example) => [example.section, example] as const))(
+  '%s',
+  async ([section, example]) => {
+    const surroundings = example.language === 'js' ? SURROUNDINGS[section] : undefined;
+    const { before = '', after = '', edit: [from, to] = ['', ''], until = ENDLESS[section] } = surroundings ?? {};
+    expect(example.code).toContain(from);
+    await runner.run({ section, code: `${before}\n${example.code.replace(from, to)}${after}` }, until);
+  },
+);
 
 test('the first example runs twice on one data directory', async () => {
   const first = blocksIn('docs/getting-started/first-server.md').find(isProgram)!;

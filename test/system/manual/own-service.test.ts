@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { seedCount, some } from '../../support/thorough.ts';
+import { seedCount, some, thorough } from '../../support/thorough.ts';
 import { blocksOf } from './blocks.ts';
 import { HAS_TOOLS, Project } from './project.ts';
 import { Runner } from './runner.ts';
@@ -18,10 +18,12 @@ describe.runIf(HAS_TOOLS)('the broker of the guide', { timeout: 900_000 }, () =>
     expect(Number(new RegExp(`${seeds} runs passed, with (\\d+) faults`).exec(output)![1])).toBeGreaterThan(10 * seeds);
   });
 
-  test.for(
-    some<[string, string, RegExp]>(
-      [['token < newest', 'broker.explore.mjs', /FAILED: two jobs share/]],
-      [["error.reason !== 'BUSY'", 'broker.mjs', /FAILED: not within/]],
+  thorough(
+    test.for(
+      some<[string, string, RegExp]>(
+        [['token < newest', 'broker.explore.mjs', /FAILED: two jobs share/]],
+        [["error.reason !== 'BUSY'", 'broker.mjs', /FAILED: not within/]],
+      ),
     ),
   )('fails its exploration without %s', async ([condition, file, failure]) => {
     const project = await Project.of(runner.directory(), [PAGE]);

@@ -6,6 +6,7 @@ import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
 import { json, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { withoutReserve } from '../../../src/tree/budget/reserve.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { thorough } from '../../support/thorough.ts';
 
 /* Compares the formulas of the page on capacity with what a server measures. */
 
@@ -84,15 +85,17 @@ test.each<[string, Use, number]>([
   expect(stated).toBeLessThan(1.03 * tree);
 });
 
-test.each<[string, string, Use, number, number]>([
-  ['znodes, and queues of large elements', 'znodes', znodes, 30_000, 500],
-  ['znodes, and queues of large elements', 'a queue', elements(), 8000, 2000],
-  ['open maps of text', 'no ttl', entries(), 20_000, 500],
-  ['open maps of text', 'a ttl', entries({ ttl: HOUR }), 20_000, 500],
-  ['open maps of tiny values, or of text beyond Latin-1', 'tiny', entries(), 30_000, 5],
-  ['open maps of tiny values, or of text beyond Latin-1', 'wide', entries({}, '€'), 8000, 2000],
-  ['open maps of JSON with many small objects', 'lists', objects, 4000, 0],
-])('the factor of %s holds: %s', { timeout: 60_000 }, async (label, _, use, count, data) => {
+thorough(
+  test.each<[string, string, Use, number, number]>([
+    ['znodes, and queues of large elements', 'znodes', znodes, 30_000, 500],
+    ['znodes, and queues of large elements', 'a queue', elements(), 8000, 2000],
+    ['open maps of text', 'no ttl', entries(), 20_000, 500],
+    ['open maps of text', 'a ttl', entries({ ttl: HOUR }), 20_000, 500],
+    ['open maps of tiny values, or of text beyond Latin-1', 'tiny', entries(), 30_000, 5],
+    ['open maps of tiny values, or of text beyond Latin-1', 'wide', entries({}, '€'), 8000, 2000],
+    ['open maps of JSON with many small objects', 'lists', objects, 4000, 0],
+  ]),
+)('the factor of %s holds: %s', { timeout: 60_000 }, async (label, _, use, count, data) => {
   const { tree, memory } = await costOf(use, count, data);
   // The budget adds the size of the tree once, for the copy that a snapshot brings.
   const ratio = (memory + tree) / tree / Number.parseFloat(cellOf(label));

@@ -7,6 +7,7 @@ import { createEnsembleNode, systemClock } from '../../../src/index.ts';
 import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
 import { InstanceFile } from '../../../src/operations/fleet/instance-file.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { thorough } from '../../support/thorough.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { run } from './server-process.ts';
 
@@ -269,26 +270,30 @@ test('a fleet starts again from an instance whose vote had moved', { timeout: LI
   });
 });
 
-test('instances join that found the survivor before it had corrected its address', { timeout: LIMIT }, async () => {
-  const { instance, at } = await fleetWithMovedVote();
-  const { stdout } = await run('members', dataDirOf(at), '--force');
-  const [, lines, id] = /only these members:\n(.*version=\w+).*new ensemble id is (\w+)/s.exec(stdout)!;
-  const ensemble = { id, config: lines.replaceAll(' ', '') };
-  // One of them has the ports of the survivor's placeholder, as every instance does in a fleet of containers.
-  const others = [0, 1, 2, 3].filter((i) => i !== at);
-  for (const i of others) {
-    await mkdir(dataDirOf(10 + i));
-    await new InstanceFile(nodeFileSystem(), systemClock(), dataDirOf(10 + i)).write({
-      name: FLEET,
-      id: 10 + i,
-      ensemble,
-    });
-  }
-  const nodes = await Promise.all([instance(at), ...others.map((i) => instance(i, 10 + i))]);
-  for (const node of nodes) expect(await node.session.exists('/before')).not.toBeNull();
-});
+thorough(test)(
+  'instances join that found the survivor before it had corrected its address',
+  { timeout: LIMIT },
+  async () => {
+    const { instance, at } = await fleetWithMovedVote();
+    const { stdout } = await run('members', dataDirOf(at), '--force');
+    const [, lines, id] = /only these members:\n(.*version=\w+).*new ensemble id is (\w+)/s.exec(stdout)!;
+    const ensemble = { id, config: lines.replaceAll(' ', '') };
+    // One of them has the ports of the survivor's placeholder, as every instance does in a fleet of containers.
+    const others = [0, 1, 2, 3].filter((i) => i !== at);
+    for (const i of others) {
+      await mkdir(dataDirOf(10 + i));
+      await new InstanceFile(nodeFileSystem(), systemClock(), dataDirOf(10 + i)).write({
+        name: FLEET,
+        id: 10 + i,
+        ensemble,
+      });
+    }
+    const nodes = await Promise.all([instance(at), ...others.map((i) => instance(i, 10 + i))]);
+    for (const node of nodes) expect(await node.session.exists('/before')).not.toBeNull();
+  },
+);
 
-test('a founding observer survives a fleet of five, also if it starts last', { timeout: LIMIT }, async () => {
+thorough(test)('a founding observer survives a fleet of five, also if it starts last', { timeout: LIMIT }, async () => {
   const ports = await freePortRanges(5, 3);
   const discover = ports.map((port) => `127.0.0.1:${port}`);
   const lines: string[] = [];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ExplorationFailed, explore } from 'zab-ensemble/testing';
-import { seedCount, some } from '../../support/thorough.ts';
+import { seedCount, some, thorough } from '../../support/thorough.ts';
 import { consumer, shopWith, transfersWith } from './planted-bugs.ts';
 
 /** The call of docs/guides/simulation.md. */
@@ -28,7 +28,7 @@ test.for(
   expect(lines.length).toBeLessThanOrEqual(25);
 });
 
-test('the corrected service passes', async () => {
+thorough(test)('the corrected service passes', async () => {
   await explore({
     ...GUIDE,
     seeds: seedCount(1, 5),
@@ -63,13 +63,13 @@ describe('a holder that checks its signal, works and writes a checkpoint', () =>
     await expect(explore({ ...GUIDE, ...QUIET, scenario: consumer(false) })).rejects.toThrow('was committed twice');
   });
 
-  test('passes with one', async () => {
+  thorough(test)('passes with one', async () => {
     const seeds = seedCount(2, 20);
     expect((await explore({ ...GUIDE, seeds, scenario: consumer(true) })).runs).toBe(seeds);
   });
 });
 
-test('the default faults find a deduplication window that an outage outlasts', async () => {
+thorough(test)('the default faults find a deduplication window that an outage outlasts', async () => {
   const pay = (tx, id, { time }) => {
     if (!(tx.exists(`/${id}`)?.mtime > time - 60_000)) tx.set(`/${id}`, 'paid');
     return { result: tx.exists(`/${id}`).version };

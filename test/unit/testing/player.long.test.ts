@@ -10,6 +10,7 @@ import type { RecordedLine, Recording } from '../../../src/testing/player/record
 import { openBrowser } from '../../support/browser.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { thorough } from '../../support/thorough.ts';
 
 /** Fails when server 2 notices that it is cut off. */
 const cutOff: RunOptions = {
@@ -126,7 +127,7 @@ describe.runIf(has('chromium'))('in a browser', () => {
     await page.close();
   });
 
-  it('fits a phone, light and dark, and supports touch', async () => {
+  thorough(it)('fits a phone, light and dark, and supports touch', async () => {
     const colors = new Set<unknown>();
     for (const colorScheme of ['light', 'dark'] as const) {
       const { page, troubles } = await opened(failed, {
@@ -150,7 +151,7 @@ describe.runIf(has('chromium'))('in a browser', () => {
   });
 });
 
-describe.runIf(has('chromium'))('in a browser, a long run', () => {
+thorough(describe.runIf(has('chromium')))('in a browser, a long run', () => {
   it('handles 100,000 events', async () => {
     const count = 100_000;
     const story = Array.from(

@@ -4,6 +4,7 @@ import type { QueueView } from '../../../../src/operations/admin/recipes/views.t
 import { Queue, Semaphore, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { askJson, startServer, stopServers } from './http.ts';
 
@@ -89,13 +90,16 @@ test('the lists of recipes show the same ones when they are cut off', async () =
   expect(after).toEqual(before);
 });
 
-test.runIf(has('chromium'))('the page shows the oldest element, and the newest dead letter first', async () => {
-  const { port } = await restarted(fillQueue, async () => {});
-  const browser = await openBrowser();
-  onTestFinished(() => browser.close());
-  const page = await browser.newPage();
-  await page.goto(`http://127.0.0.1:${port}/#/application/queue/q`);
-  await page.getByText(/, .*: the oldest$/).waitFor();
-  const letters = page.locator('.card', { has: page.getByRole('heading', { name: 'Dead letters' }) }).locator('code');
-  expect(await letters.allTextContents()).toEqual(numbered('dead', 120).toReversed().slice(0, 100));
-});
+thorough(test.runIf(has('chromium')))(
+  'the page shows the oldest element, and the newest dead letter first',
+  async () => {
+    const { port } = await restarted(fillQueue, async () => {});
+    const browser = await openBrowser();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    await page.goto(`http://127.0.0.1:${port}/#/application/queue/q`);
+    await page.getByText(/, .*: the oldest$/).waitFor();
+    const letters = page.locator('.card', { has: page.getByRole('heading', { name: 'Dead letters' }) }).locator('code');
+    expect(await letters.allTextContents()).toEqual(numbered('dead', 120).toReversed().slice(0, 100));
+  },
+);

@@ -7,6 +7,7 @@ import { Queue, SharedMap, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { Authority } from '../../io/tls/certificates.ts';
 import { doubleClick, holdEnter } from './gestures.ts';
 import { askJson, startServer, stopServers } from './http.ts';
@@ -318,7 +319,7 @@ test.each([
   expect((await session.exists(`/${name}`))!.version).toBe(0);
 });
 
-test('a double click or a held Enter key does not answer the next question', async () => {
+thorough(test)('a double click or a held Enter key does not answer the next question', async () => {
   const acl = ['a:1', 'b:2'].map((user) => ({ perms: 1, scheme: 'digest', id: digestId(user) }));
   await session.create('/once', '', { acl: [...acl, { perms: 31, scheme: 'world', id: 'anyone' }] });
   await edit('/once', 'Edit ACL');
@@ -359,7 +360,7 @@ test('deletes a znode after confirmation, on a phone too', async () => {
   expect(await session.exists('/app/made')).toBeNull();
 });
 
-test('asks for the client secret first, and shows the tree to its holder', async ({ onTestFinished }) => {
+thorough(test)('asks for the client secret first, and shows the tree to its holder', async ({ onTestFinished }) => {
   const clientSecret = '7c1f09be52:a4d8e6613b';
   const [port] = await freePorts(1);
   const options = { dataDir: join(folder, 'guarded'), clientSecret, saslUsers: { bob: 'pass' }, admin: { port } };
@@ -393,7 +394,7 @@ test('asks for the client secret first, and shows the tree to its holder', async
   await visitor.close();
 });
 
-test('edits a znode over HTTPS', async () => {
+thorough(test)('edits a znode over HTTPS', async () => {
   const server = await startServer({ admin: { tls: new Authority('servers').sign(), pageChanges: true } });
   await using secure = await browser.newPage({ ignoreHTTPSErrors: true });
   await server.node.session.create('/a', 'old');

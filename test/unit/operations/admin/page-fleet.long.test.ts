@@ -16,7 +16,7 @@ import { runChildSync } from '../../../support/children.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { printedLines } from '../../../support/printed.ts';
-import { some, THREAD_FIRST } from '../../../support/thorough.ts';
+import { some, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 import { as, ask, askJson } from './http.ts';
 
@@ -90,7 +90,7 @@ test.runIf(has('chromium'))('the client secret shows the health of the fleet, an
   });
 });
 
-test.runIf(has('chromium')).each(THREAD_FIRST)(
+thorough(test.runIf(has('chromium')).each(THREAD_FIRST))(
   'both sides of a split say so without a logger (thread: %s)',
   async (thread) => {
     const warnings = printedLines();
@@ -133,37 +133,40 @@ describe.each(some([false], [true]))('thread: %s', (thread) => {
     );
   });
 
-  test.runIf(has('chromium'))('the page of an observer follows the fleet until it loses its quorum', async () => {
-    const nodes = await startFleet(4, { thread });
-    const own = await eventually('an observer', () => nodes.find(({ role }) => role === 'observing'), WAIT);
-    const others = nodes.filter((node) => node !== own);
-    await using browser = await openBrowser();
-    const page = await browser.newPage();
-    await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
-    await shows(
-      page,
-      '#summary',
-      /^failures tolerated 1 can lose a machine no majority of votes in machine \S+ unhealthy 0 voters 3 observers 1 spares 1$/,
-    );
-    await shows(page, '#instances', /\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
-    expect(await askJson(own.ports.admin!, '/api/overview')).toMatchObject({
-      members: Array(4).fill({ isUp: true }),
-      tolerated: { least: 1, most: 1 },
-    });
+  thorough(test.runIf(has('chromium')))(
+    'the page of an observer follows the fleet until it loses its quorum',
+    async () => {
+      const nodes = await startFleet(4, { thread });
+      const own = await eventually('an observer', () => nodes.find(({ role }) => role === 'observing'), WAIT);
+      const others = nodes.filter((node) => node !== own);
+      await using browser = await openBrowser();
+      const page = await browser.newPage();
+      await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
+      await shows(
+        page,
+        '#summary',
+        /^failures tolerated 1 can lose a machine no majority of votes in machine \S+ unhealthy 0 voters 3 observers 1 spares 1$/,
+      );
+      await shows(page, '#instances', /\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
+      expect(await askJson(own.ports.admin!, '/api/overview')).toMatchObject({
+        members: Array(4).fill({ isUp: true }),
+        tolerated: { least: 1, most: 1 },
+      });
 
-    await others[0].stop();
-    await shows(page, '#decisions', new RegExp(`replacing voter ${others[0].id}, .* with server ${own.id}`));
-    await shows(page, '#summary', /^failures tolerated 1 .* unhealthy 0 voters 3 observers 0 spares 0$/);
-    await others[1].stop();
-    await shows(page, '#instances', new RegExp(`${others[1].id} voter down`));
-    await others[2].stop();
-    await shows(
-      page,
-      '#summary',
-      /has no quorum.* failures tolerated unknown can lose a machine unknown majority of votes unknown unhealthy unknown/,
-    );
-    expect(await page.textContent('#instances')).not.toMatch(/healthy|leader/);
-  });
+      await others[0].stop();
+      await shows(page, '#decisions', new RegExp(`replacing voter ${others[0].id}, .* with server ${own.id}`));
+      await shows(page, '#summary', /^failures tolerated 1 .* unhealthy 0 voters 3 observers 0 spares 0$/);
+      await others[1].stop();
+      await shows(page, '#instances', new RegExp(`${others[1].id} voter down`));
+      await others[2].stop();
+      await shows(
+        page,
+        '#summary',
+        /has no quorum.* failures tolerated unknown can lose a machine unknown majority of votes unknown unhealthy unknown/,
+      );
+      expect(await page.textContent('#instances')).not.toMatch(/healthy|leader/);
+    },
+  );
 
   test('the Prometheus port answers probes without credentials, and offers no administration', async () => {
     const [node] = await startFleet(1, { thread, voters: 1, clientSecret });
@@ -196,45 +199,48 @@ describe.each(some([false], [true]))('thread: %s', (thread) => {
 });
 
 describe.each([false, true])('the embedding application (thread: %s)', (thread) => {
-  test.runIf(has('chromium'))('has its writes, sessions and watches on the page of each instance', async () => {
-    const nodes = await startFleet(2, { thread, voters: 1 });
-    await Promise.all(nodes.map(({ session }) => session.set('/a', '')));
-    await using browser = await openBrowser();
-    for (const [own, other] of [nodes, nodes.toReversed()]) {
-      const metrics = async () => (await askJson(own.ports.admin!, '/api/overview?brief')).metrics;
-      own.watch('/', () => {}, { recursive: true });
-      await own.session.exists('/missing', { watch: () => {} });
-      const before = await metrics();
-      await Promise.all(
-        Array.from({ length: 100 }, () => nodes.map(({ session }) => session.setData('/a', ''))).flat(),
-      );
-      await own.sync();
-      const after = await metrics();
-      expect(after.committed - before.committed).toBeGreaterThanOrEqual(200);
-      expect(after).toMatchObject({ p50_commit_latency: expect.any(Number), cnt_updatelatency: 0 });
-      expect((await ask(own.ports.prometheus!, '/metrics')).text).toMatch(/^watch_count 0/m);
+  thorough(test.runIf(has('chromium')))(
+    'has its writes, sessions and watches on the page of each instance',
+    async () => {
+      const nodes = await startFleet(2, { thread, voters: 1 });
+      await Promise.all(nodes.map(({ session }) => session.set('/a', '')));
+      await using browser = await openBrowser();
+      for (const [own, other] of [nodes, nodes.toReversed()]) {
+        const metrics = async () => (await askJson(own.ports.admin!, '/api/overview?brief')).metrics;
+        own.watch('/', () => {}, { recursive: true });
+        await own.session.exists('/missing', { watch: () => {} });
+        const before = await metrics();
+        await Promise.all(
+          Array.from({ length: 100 }, () => nodes.map(({ session }) => session.setData('/a', ''))).flat(),
+        );
+        await own.sync();
+        const after = await metrics();
+        expect(after.committed - before.committed).toBeGreaterThanOrEqual(200);
+        expect(after).toMatchObject({ p50_commit_latency: expect.any(Number), cnt_updatelatency: 0 });
+        expect((await ask(own.ports.prometheus!, '/metrics')).text).toMatch(/^watch_count 0/m);
 
-      const page = await browser.newPage();
-      await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
-      await shows(page, 'main', /all sessions 2 local sessions 1 network clients 0 local watches 2/);
-      expect(await page.textContent('main')).not.toContain('Network requests');
-      for (const chart of ['Writes per second', 'Commit latency over 5 to 10 min, ms']) await plots(page, chart, own);
-      await page.getByRole('link', { name: 'Sessions' }).click();
-      await shows(page, 'tr', new RegExp(`${formatZxid(own.session.id)} [\\d,]+ ms this process`));
-      await shows(page, 'tr', new RegExp(`${formatZxid(other.session.id)} [\\d,]+ ms opened at server ${other.id}`));
-      await page.getByRole('link', { name: 'Watches' }).click();
-      await eventually(
-        "the application's answer",
-        async () => {
-          await page.reload();
-          return /^\d/.test((await page.locator('h2').first().textContent())!);
-        },
-        WAIT,
-      );
-      await shows(page, 'main', /2 watches in this process path kind \/ recursive \/missing data 0 paths/);
-      await page.close();
-    }
-  });
+        const page = await browser.newPage();
+        await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
+        await shows(page, 'main', /all sessions 2 local sessions 1 network clients 0 local watches 2/);
+        expect(await page.textContent('main')).not.toContain('Network requests');
+        for (const chart of ['Writes per second', 'Commit latency over 5 to 10 min, ms']) await plots(page, chart, own);
+        await page.getByRole('link', { name: 'Sessions' }).click();
+        await shows(page, 'tr', new RegExp(`${formatZxid(own.session.id)} [\\d,]+ ms this process`));
+        await shows(page, 'tr', new RegExp(`${formatZxid(other.session.id)} [\\d,]+ ms opened at server ${other.id}`));
+        await page.getByRole('link', { name: 'Watches' }).click();
+        await eventually(
+          "the application's answer",
+          async () => {
+            await page.reload();
+            return /^\d/.test((await page.locator('h2').first().textContent())!);
+          },
+          WAIT,
+        );
+        await shows(page, 'main', /2 watches in this process path kind \/ recursive \/missing data 0 paths/);
+        await page.close();
+      }
+    },
+  );
 
   test('is told apart from a network client, and does not reveal paths that an ACL hides', async () => {
     const [node] = await startFleet(1, { thread, voters: 1, clientPort: 0 });

@@ -3,6 +3,7 @@ import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
 import { Queue, Schedule, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { doubleClick, holdEnter } from './gestures.ts';
 import { startServer, stopServers } from './http.ts';
 
@@ -34,62 +35,68 @@ async function start() {
   };
 }
 
-test.runIf(has('chromium'))('the page turns the pages of each list, and keeps a search meanwhile', async () => {
-  const { page, queue, open, card, refresh } = await start();
-  const values = Array.from({ length: 250 }, (_, i) => `job ${i + 1}`);
-  await queue.putAll(values.toReversed());
-  for (const _ of values) await (await queue.take()).setAside();
-  await queue.putAll(values, { delay: 3_600_000 });
-  await queue.put('wanted', { id: ID });
-  await open('queue/q');
-  const search = page.getByRole('searchbox');
-  await search.fill('x'.repeat(9000));
-  await page.getByText('too long for a request').waitFor();
-  await page.route(/find=slow/, () => {});
-  await Promise.all([page.waitForRequest(/find=slow/), search.fill('slow')]);
-  await Promise.all([
-    page.waitForEvent('requestfailed', (request) => request.url().includes('find=slow')),
-    search.fill('nothing'),
-  ]);
-  await card('Not found').waitFor();
-  await search.fill(ID);
-  await card('Found: waiting').getByText(ID).waitFor();
-  for (const list of [card('Delayed'), card('Dead letters')])
-    for (const [name, first] of Object.entries({ Last: 151, Previous: 51, First: 1, Next: 101 })) {
-      await list.getByRole('link', { name }).click();
-      await list.getByText(`${first} to ${first + 99}`).waitFor();
-      expect(await list.locator('code').allTextContents()).toEqual(values.slice(first - 1, first + 99));
-    }
-  await queue.take();
-  const table = card('Delayed').locator('.table');
-  await table.evaluate((element) => element.scrollTo(0, 500));
-  await refresh();
-  expect(await table.evaluate((element) => element.scrollTop)).toBe(500);
-  await page.reload();
-  await card('Found: running').waitFor();
-  await card('Delayed').getByText('101 to 200').waitFor();
-  expect(await search.inputValue()).toBe(ID);
-});
+thorough(test.runIf(has('chromium')))(
+  'the page turns the pages of each list, and keeps a search meanwhile',
+  async () => {
+    const { page, queue, open, card, refresh } = await start();
+    const values = Array.from({ length: 250 }, (_, i) => `job ${i + 1}`);
+    await queue.putAll(values.toReversed());
+    for (const _ of values) await (await queue.take()).setAside();
+    await queue.putAll(values, { delay: 3_600_000 });
+    await queue.put('wanted', { id: ID });
+    await open('queue/q');
+    const search = page.getByRole('searchbox');
+    await search.fill('x'.repeat(9000));
+    await page.getByText('too long for a request').waitFor();
+    await page.route(/find=slow/, () => {});
+    await Promise.all([page.waitForRequest(/find=slow/), search.fill('slow')]);
+    await Promise.all([
+      page.waitForEvent('requestfailed', (request) => request.url().includes('find=slow')),
+      search.fill('nothing'),
+    ]);
+    await card('Not found').waitFor();
+    await search.fill(ID);
+    await card('Found: waiting').getByText(ID).waitFor();
+    for (const list of [card('Delayed'), card('Dead letters')])
+      for (const [name, first] of Object.entries({ Last: 151, Previous: 51, First: 1, Next: 101 })) {
+        await list.getByRole('link', { name }).click();
+        await list.getByText(`${first} to ${first + 99}`).waitFor();
+        expect(await list.locator('code').allTextContents()).toEqual(values.slice(first - 1, first + 99));
+      }
+    await queue.take();
+    const table = card('Delayed').locator('.table');
+    await table.evaluate((element) => element.scrollTo(0, 500));
+    await refresh();
+    expect(await table.evaluate((element) => element.scrollTop)).toBe(500);
+    await page.reload();
+    await card('Found: running').waitFor();
+    await card('Delayed').getByText('101 to 200').waitFor();
+    expect(await search.inputValue()).toBe(ID);
+  },
+);
 
-test.runIf(has('chromium'))('the stacks of dead letters and runs are collapsed, and stay as they are set', async () => {
-  const { node, page, queue, open, refresh } = await start();
-  const [worked, ran] = [new AbortController(), new AbortController()];
-  const sendInvoice = () => Promise.reject(new Error('no database'));
-  await queue.put('a');
-  await queue.on('deadLetter', () => worked.abort()).work(sendInvoice, { attempts: 1, signal: worked.signal });
-  await new Schedule(node.session, '/s', { every: 100 })
-    .on('failed', () => ran.abort())
-    .run(sendInvoice, { signal: ran.signal });
-  for (const kind of ['queue', 'schedule']) {
-    await open(`${kind}/${kind[0]}`);
-    await page.getByRole('heading', { name: kind }).waitFor();
-    for (const isOpen of [false, true, false]) {
-      await refresh();
-      expect(await page.getByText('at sendInvoice').isVisible()).toBe(isOpen);
-      await page.locator('summary').click();
+thorough(test.runIf(has('chromium')))(
+  'the stacks of dead letters and runs are collapsed, and stay as they are set',
+  async () => {
+    const { node, page, queue, open, refresh } = await start();
+    const [worked, ran] = [new AbortController(), new AbortController()];
+    const sendInvoice = () => Promise.reject(new Error('no database'));
+    await queue.put('a');
+    await queue.on('deadLetter', () => worked.abort()).work(sendInvoice, { attempts: 1, signal: worked.signal });
+    await new Schedule(node.session, '/s', { every: 100 })
+      .on('failed', () => ran.abort())
+      .run(sendInvoice, { signal: ran.signal });
+    for (const kind of ['queue', 'schedule']) {
+      await open(`${kind}/${kind[0]}`);
+      await page.getByRole('heading', { name: kind }).waitFor();
+      for (const isOpen of [false, true, false]) {
+        await refresh();
+        expect(await page.getByText('at sendInvoice').isVisible()).toBe(isOpen);
+        await page.locator('summary').click();
+      }
     }
-  }
-});
+  },
+);
 
 test.runIf(has('chromium'))('one gesture concerns one job, and the page names it', async () => {
   const { page, queue, open, card } = await start();

@@ -7,6 +7,7 @@ import { connect, createEnsembleNode, digestId, type EnsembleNode, type Session 
 import { openBrowser } from '../../../support/browser.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { as, ask, startServer, stopServers } from './http.ts';
 import { PROXY_USER, startNginx } from './nginx.ts';
 
@@ -190,7 +191,7 @@ describe.runIf(has('chromium'))('large and long content', () => {
     await style.evaluate((element) => element.remove());
   });
 
-  it('pages through 2,500 children', async () => {
+  thorough(it)('pages through 2,500 children', async () => {
     await session.create('/many', '');
     await Promise.all(
       Array.from({ length: 2500 }, (_, i) => session.create(`/many/${1001 + i}`, '', { mode: 'ephemeral' })),
@@ -213,7 +214,7 @@ describe.runIf(has('chromium'))('large and long content', () => {
     expect((await fetch(`${origin}api/znode?from=-1`)).status).toBe(400);
   });
 
-  it('breaks no word and fits the width of a phone', async () => {
+  thorough(it)('breaks no word and fits the width of a phone', async () => {
     await session.create('/app/the-lock-of-a-worker-with-a-very-long-name', '', { mode: 'ephemeral' });
     await page.setViewportSize({ width: 360, height: 700 });
     for (const [view, text] of [
@@ -264,7 +265,7 @@ describe.runIf(has('chromium'))('what the caller can see', () => {
 });
 
 describe.runIf(has('chromium'))('with credentials', () => {
-  it('asks for a login where clients need one, and accepts that of a SASL user', async () => {
+  thorough(it)('asks for a login where clients need one, and accepts that of a SASL user', async () => {
     const { node, port } = await startServer({ saslUsers: { zoë: 'pass €' }, enforceAuthSchemes: ['sasl'] });
     await (await node.openSession()).create('/private', 'for zoë', { acl: [{ perms: 31, scheme: 'sasl', id: 'zoë' }] });
     const tab = await newTab();
@@ -336,41 +337,44 @@ describe.runIf(has('chromium'))('unconfirmed transactions', () => {
 });
 
 describe.runIf(has('chromium'))('after failures', () => {
-  it('cancels an abandoned past tree, refuses a time before a restore, and reports corrupt files', async () => {
-    const { node, port } = await startServer({ dataDir: join(folder, 'restored'), admin: { restore: true } });
-    await (await node.openSession()).create('/a', 'saved');
-    const admin = as('digest any:thing');
-    const { bytes: body } = await ask(port, '/commands/snapshot', admin);
-    const tab = await newTab();
-    await tab.goto(`http://127.0.0.1:${port}/#/tree/a`);
-    await shows('pre', 'saved', tab);
-    await tab.route(/api\/znode.*at=/, () => {}, { times: 1 });
-    const [held] = await Promise.all([tab.waitForRequest(/at=/), tab.getByRole('slider').press('Home')]);
-    const cancelled = tab.waitForEvent('requestfailed', (request) => request === held);
-    await shows('p', 'rebuilding the tree', tab);
-    await tab.getByRole('slider').press('ArrowRight');
-    await cancelled;
-    await shows('td', 'created', tab);
-    await ask(port, '/commands/restore', { ...admin, body });
-    await node.openSession();
-    await tab.reload();
-    await shows('.error', /cannot be shown.*do not go back to that time/, tab);
-    await tab.getByRole('button', { name: 'Back to now' }).click();
-    await shows('pre', 'saved', tab);
+  thorough(it)(
+    'cancels an abandoned past tree, refuses a time before a restore, and reports corrupt files',
+    async () => {
+      const { node, port } = await startServer({ dataDir: join(folder, 'restored'), admin: { restore: true } });
+      await (await node.openSession()).create('/a', 'saved');
+      const admin = as('digest any:thing');
+      const { bytes: body } = await ask(port, '/commands/snapshot', admin);
+      const tab = await newTab();
+      await tab.goto(`http://127.0.0.1:${port}/#/tree/a`);
+      await shows('pre', 'saved', tab);
+      await tab.route(/api\/znode.*at=/, () => {}, { times: 1 });
+      const [held] = await Promise.all([tab.waitForRequest(/at=/), tab.getByRole('slider').press('Home')]);
+      const cancelled = tab.waitForEvent('requestfailed', (request) => request === held);
+      await shows('p', 'rebuilding the tree', tab);
+      await tab.getByRole('slider').press('ArrowRight');
+      await cancelled;
+      await shows('td', 'created', tab);
+      await ask(port, '/commands/restore', { ...admin, body });
+      await node.openSession();
+      await tab.reload();
+      await shows('.error', /cannot be shown.*do not go back to that time/, tab);
+      await tab.getByRole('button', { name: 'Back to now' }).click();
+      await shows('pre', 'saved', tab);
 
-    // A corrupt record ends the past tree early.
-    for (const data of ['corrupt me', 'later']) await node.session.setData('/a', data);
-    const files = join(folder, 'restored/version-2');
-    const log = join(files, readdirSync(files).find((name) => name.startsWith('log.'))!);
-    const bytes = readFileSync(log);
-    bytes[bytes.indexOf('corrupt me')]++;
-    writeFileSync(log, bytes, { flag: 'r+' });
-    await tab.goto(`http://127.0.0.1:${port}/#/tree/a?at=${Date.now()}`);
-    await shows('.error', 'older than requested', tab);
-    await tab.close();
-  });
+      // A corrupt record ends the past tree early.
+      for (const data of ['corrupt me', 'later']) await node.session.setData('/a', data);
+      const files = join(folder, 'restored/version-2');
+      const log = join(files, readdirSync(files).find((name) => name.startsWith('log.'))!);
+      const bytes = readFileSync(log);
+      bytes[bytes.indexOf('corrupt me')]++;
+      writeFileSync(log, bytes, { flag: 'r+' });
+      await tab.goto(`http://127.0.0.1:${port}/#/tree/a?at=${Date.now()}`);
+      await shows('.error', 'older than requested', tab);
+      await tab.close();
+    },
+  );
 
-  it('shows a lost quorum, a repair and a restart, and recovers without a reload', async () => {
+  thorough(it)('shows a lost quorum, a repair and a restart, and recovers without a reload', async () => {
     await session.close();
     await page.close();
     const [overview, tree] = [await newTab(), await newTab()];

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { SimVolume } from '../../../simulation/sim/volume.ts';
-import { some, THREAD_FIRST } from '../../../support/thorough.ts';
+import { some, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import { FleetRig, type RigOptions } from './fleet-rig.ts';
 
 const MIB = 2 ** 20;
@@ -90,11 +90,9 @@ async function roomy(size: number) {
 }
 
 const CROWDINGS = some<[role: string, size: number]>(
+  [['leading', 3]],
   [
     ['following', 4],
-    ['leading', 3],
-  ],
-  [
     ['leading', 5],
     ['following', 3],
   ],
@@ -125,7 +123,7 @@ test('spares take the votes of a crowded majority, and writes resume', async () 
   expect(crowded.map(({ node }) => node!.role)).toEqual(['observing', 'observing']);
 });
 
-test('volumes that are all small and similar refuse growth, and move no vote', async () => {
+thorough(test)('volumes that are all small and similar refuse growth, and move no vote', async () => {
   const { rig, set, leave, warnings } = await roomy(4);
   const changes = rig.proposals.length;
   for (const [i, instance] of rig.instances.entries()) leave(instance, 36 + i);
@@ -134,7 +132,7 @@ test('volumes that are all small and similar refuse growth, and move no vote', a
   expect([rig.proposals.length, warnings()]).toEqual([changes, []]);
 });
 
-test('overwrites at the budget neither move it nor fill the volume', async () => {
+thorough(test)('overwrites at the budget neither move it nor fill the volume', async () => {
   const { rig, small, volume, write, budgets } = await fleet();
   Object.assign(volume, { total: 48 * MIB, foreign: 16 * MIB });
   const before = budgets();
@@ -148,7 +146,7 @@ test('overwrites at the budget neither move it nor fill the volume', async () =>
   expect(small.disk.counts.ENOSPC).toBe(0);
 });
 
-test('a follower whose disk lags by more than its volume catches up', async () => {
+thorough(test)('a follower whose disk lags by more than its volume catches up', async () => {
   const { rig, small, write } = await fleet();
   await write(56);
   small.disk.hang();

@@ -5,7 +5,7 @@ import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
-import { some } from '../../../support/thorough.ts';
+import { some, thorough } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { InstanceProcess } from './instance-process.ts';
 import type { ProducerCommands } from './producer-program.ts';
@@ -95,7 +95,7 @@ test('the smallest voter sets the budget of the fleet', async () => {
   await statusOf(instances);
 });
 
-test.each(['stop', 'kill'] as const)('after a deletion and a %s, a start needs little memory', async (end) => {
+test.each(some(['stop'], ['kill']))('after a deletion and a %s, a start needs little memory', async (end) => {
   const { root, start } = await fleetOf(1);
   const snapshots = () =>
     readdirSync(root, { recursive: true }).filter((name) => /snapshot\.[\da-f]+$/.test(`${name}`));
@@ -118,11 +118,11 @@ test.each(some(['session'], ['node']))('a map that does not fit is refused at op
   expect(await instance.call('openLate', 200, through)).toBe(200);
 });
 
-test('a backlog of tiny jobs leaves the heap that its consumer will need', async () => {
+thorough(test)('a backlog of tiny jobs leaves the heap that its consumer will need', async () => {
   expect(await (await fleetOf(1)).start(0, 128).call('takeFromTinyJobs')).toBeGreaterThan(100_000);
 });
 
-test.each(some([true], [false]))(
+thorough(test.each(some([true], [false])))(
   'results that are costly to decode kill no instance (tx.done: %s)',
   async (isAtomic) => {
     const { start } = await fleetOf(1);

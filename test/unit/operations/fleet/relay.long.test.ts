@@ -6,6 +6,7 @@ import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode } from '../../../../src/index.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 import { DIRECTIONS, FAULTS, HANDSHAKE_RECORDS, type Link, PORTS, type Port, Relay, recordsOf } from './relay.ts';
 
@@ -150,7 +151,7 @@ async function retried(ports: readonly Port[]): Promise<void> {
   );
 }
 
-test('no instance falls back to plaintext if TLS handshakes are reset', async () => {
+thorough(test)('no instance falls back to plaintext if TLS handshakes are reset', async () => {
   // Without an election, nobody connects to a quorum port.
   for (const ports of [['quorum'], ['discovery', 'election']] as const) {
     relay.resets = ports;

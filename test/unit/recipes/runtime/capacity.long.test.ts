@@ -130,16 +130,8 @@ async function measure({ callers, disk, scale, open }: Workload, rate?: number) 
   return counts;
 }
 
-/** `lock` stands for the other locks, and `put with an id` and `update of one key` for all calls that share transactions. */
-const ALWAYS = [
-  'lock',
-  'latch',
-  'ids',
-  'put into a full queue',
-  'take from an empty queue',
-  'put with an id',
-  'update of one key',
-];
+/** `lock` stands for the calls that wait for their place, and `put with an id` for those that share transactions. */
+const ALWAYS = ['lock', 'ids', 'put with an id'];
 const FURTHER = Object.keys(WORKLOADS).filter((name) => !ALWAYS.includes(name));
 
 it.each(some(ALWAYS, FURTHER))('%s', async (name) => {

@@ -14,6 +14,7 @@ import {
 } from '../../../../src/index.ts';
 import { RunningChild } from '../../../support/children.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { Authority } from '../../io/tls/certificates.ts';
 
@@ -157,28 +158,32 @@ test('many concurrent handshakes do not starve the event loop', async () => {
   for (const socket of connecting) socket.destroy();
 });
 
-test('1,000 connections that never finish a handshake are closed without a leak', async () => {
-  const objects = (): number => queryObjects(Socket, { format: 'count' }) as number;
-  const handshakes = (): number => queryObjects(TLSSocket, { format: 'count' }) as number;
-  await othersNoticeNothing();
-  const before = { objects: objects(), handshakes: handshakes() };
-  // Two in three have started a handshake; the others send nothing.
-  const ends = await Promise.all(
-    Array.from({ length: 1000 }, async (_, i) => {
-      const socket = connectTcp(port, '127.0.0.1').on('error', () => {});
-      await once(socket, 'connect');
-      if (i % 3 !== 0) socket.write(HALF_A_HELLO);
-      return { gone: once(socket.resume(), 'close') };
-    }),
-  );
-  await othersNoticeNothing();
-  expect(handshakes()).toBeGreaterThan(before.handshakes + 500);
-  await Promise.all(ends.map(({ gone }) => gone));
-  expect(log.join('\n')).toContain('the TLS handshake took longer than 10000 ms');
-  ends.length = 0;
-  await eventually('the memory is released', () => objects() <= before.objects && handshakes() <= before.handshakes, {
-    timeout: 20_000,
-    interval: 50,
-  });
-  await othersNoticeNothing();
-}, 60_000);
+thorough(test)(
+  '1,000 connections that never finish a handshake are closed without a leak',
+  async () => {
+    const objects = (): number => queryObjects(Socket, { format: 'count' }) as number;
+    const handshakes = (): number => queryObjects(TLSSocket, { format: 'count' }) as number;
+    await othersNoticeNothing();
+    const before = { objects: objects(), handshakes: handshakes() };
+    // Two in three have started a handshake; the others send nothing.
+    const ends = await Promise.all(
+      Array.from({ length: 1000 }, async (_, i) => {
+        const socket = connectTcp(port, '127.0.0.1').on('error', () => {});
+        await once(socket, 'connect');
+        if (i % 3 !== 0) socket.write(HALF_A_HELLO);
+        return { gone: once(socket.resume(), 'close') };
+      }),
+    );
+    await othersNoticeNothing();
+    expect(handshakes()).toBeGreaterThan(before.handshakes + 500);
+    await Promise.all(ends.map(({ gone }) => gone));
+    expect(log.join('\n')).toContain('the TLS handshake took longer than 10000 ms');
+    ends.length = 0;
+    await eventually('the memory is released', () => objects() <= before.objects && handshakes() <= before.handshakes, {
+      timeout: 20_000,
+      interval: 50,
+    });
+    await othersNoticeNothing();
+  },
+  60_000,
+);
