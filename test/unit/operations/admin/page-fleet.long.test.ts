@@ -133,41 +133,6 @@ describe.each(some([false], [true]))('thread: %s', (thread) => {
     );
   });
 
-  thorough(test.runIf(has('chromium')))(
-    'the page of an observer follows the fleet until it loses its quorum',
-    async () => {
-      const nodes = await startFleet(4, { thread });
-      const own = await eventually('an observer', () => nodes.find(({ role }) => role === 'observing'), WAIT);
-      const others = nodes.filter((node) => node !== own);
-      await using browser = await openBrowser();
-      const page = await browser.newPage();
-      await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
-      await shows(
-        page,
-        '#summary',
-        /^failures tolerated 1 can lose a machine no majority of votes in machine \S+ unhealthy 0 voters 3 observers 1 spares 1$/,
-      );
-      await shows(page, '#instances', /\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
-      expect(await askJson(own.ports.admin!, '/api/overview')).toMatchObject({
-        members: Array(4).fill({ isUp: true }),
-        tolerated: { least: 1, most: 1 },
-      });
-
-      await others[0].stop();
-      await shows(page, '#decisions', new RegExp(`replacing voter ${others[0].id}, .* with server ${own.id}`));
-      await shows(page, '#summary', /^failures tolerated 1 .* unhealthy 0 voters 3 observers 0 spares 0$/);
-      await others[1].stop();
-      await shows(page, '#instances', new RegExp(`${others[1].id} voter down`));
-      await others[2].stop();
-      await shows(
-        page,
-        '#summary',
-        /has no quorum.* failures tolerated unknown can lose a machine unknown majority of votes unknown unhealthy unknown/,
-      );
-      expect(await page.textContent('#instances')).not.toMatch(/healthy|leader/);
-    },
-  );
-
   test('the Prometheus port answers probes without credentials, and offers no administration', async () => {
     const [node] = await startFleet(1, { thread, voters: 1, clientSecret });
     const probe = (path: string) => ask(node.ports.prometheus!, path, { headers: { host: '10.1.2.3:7000' } });
@@ -197,6 +162,41 @@ describe.each(some([false], [true]))('thread: %s', (thread) => {
     endJob();
   });
 });
+
+thorough(test.runIf(has('chromium')).each([false, true]))(
+  'the page of an observer follows the fleet until it loses its quorum (thread: %s)',
+  async (thread) => {
+    const nodes = await startFleet(4, { thread });
+    const own = await eventually('an observer', () => nodes.find(({ role }) => role === 'observing'), WAIT);
+    const others = nodes.filter((node) => node !== own);
+    await using browser = await openBrowser();
+    const page = await browser.newPage();
+    await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
+    await shows(
+      page,
+      '#summary',
+      /^failures tolerated 1 can lose a machine no majority of votes in machine \S+ unhealthy 0 voters 3 observers 1 spares 1$/,
+    );
+    await shows(page, '#instances', /\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
+    expect(await askJson(own.ports.admin!, '/api/overview')).toMatchObject({
+      members: Array(4).fill({ isUp: true }),
+      tolerated: { least: 1, most: 1 },
+    });
+
+    await others[0].stop();
+    await shows(page, '#decisions', new RegExp(`replacing voter ${others[0].id}, .* with server ${own.id}`));
+    await shows(page, '#summary', /^failures tolerated 1 .* unhealthy 0 voters 3 observers 0 spares 0$/);
+    await others[1].stop();
+    await shows(page, '#instances', new RegExp(`${others[1].id} voter down`));
+    await others[2].stop();
+    await shows(
+      page,
+      '#summary',
+      /has no quorum.* failures tolerated unknown can lose a machine unknown majority of votes unknown unhealthy unknown/,
+    );
+    expect(await page.textContent('#instances')).not.toMatch(/healthy|leader/);
+  },
+);
 
 describe.each([false, true])('the embedding application (thread: %s)', (thread) => {
   thorough(test.runIf(has('chromium')))(
