@@ -12,7 +12,7 @@ export const SLOW: readonly string[] = [
   'test/compatibility/interop/rolling-move.test.ts',
   'test/compatibility/interop/mixed-snap.test.ts',
   'test/compatibility/interop/rolling-security.test.ts',
-  'test/unit/recipes/rules/rules.long.test.ts',
+  'test/unit/recipes/runtime/rules.long.test.ts',
   'test/unit/recipes/runtime/capacity.long.test.ts',
   'test/unit/io/storage/crash.long.test.ts',
   'test/compatibility/package/git.test.ts',

@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { seedCount, some } from '../../../support/thorough.ts';
-import * as barriers from './barriers.ts';
-import * as common from './common.ts';
-import * as deployments from './deployments.ts';
-import * as groups from './groups.ts';
-import * as locks from './locks.ts';
-import * as map from './map.ts';
-import * as mirror from './mirror.ts';
-import * as procedures from './procedures.ts';
-import * as queues from './queues.ts';
-import * as sessions from './sessions.ts';
-import * as shares from './shares.ts';
-import * as space from './space.ts';
-import * as transactions from './transactions.ts';
-import * as values from './values.ts';
+import * as barriers from '../rules/barriers.ts';
+import * as common from '../rules/common.ts';
+import * as deployments from '../rules/deployments.ts';
+import * as groups from '../rules/groups.ts';
+import * as locks from '../rules/locks.ts';
+import * as map from '../rules/map.ts';
+import * as mirror from '../rules/mirror.ts';
+import * as procedures from '../rules/procedures.ts';
+import * as queues from '../rules/queues.ts';
+import * as sessions from '../rules/sessions.ts';
+import * as shares from '../rules/shares.ts';
+import * as space from '../rules/space.ts';
+import * as transactions from '../rules/transactions.ts';
+import * as values from '../rules/values.ts';
 
 /*
  * The rules of all recipes, on code without a fault. `npm run mutants` runs the same ones on code with one.
