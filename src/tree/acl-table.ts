@@ -1,6 +1,6 @@
 import { Perms } from '../base/model/codes.ts';
 import type { Acl, SnapshotHead } from '../base/model/records.ts';
-import { detached } from '../base/util/bytes.ts';
+import { unsliced } from '../base/util/bytes.ts';
 import { SteadyMap } from '../base/util/steady-map.ts';
 import { isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
 
@@ -35,7 +35,7 @@ const aclBytes = (acl: readonly Acl[] | null): number =>
 
 /** Storages and transports receive the table's lists with a snapshot, and can retain those that they load. */
 const frozenCopy = (acl: readonly Acl[]): readonly Acl[] =>
-  Object.freeze(acl.map(({ perms, scheme, id }) => Object.freeze({ perms, scheme, id: detached(id) })));
+  Object.freeze(acl.map(({ perms, scheme, id }) => Object.freeze({ perms, scheme, id: unsliced(id) })));
 
 /**
  * Not part of the public API. Assigns each distinct ACL a small number and counts the znodes that use it. Numbers are

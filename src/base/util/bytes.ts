@@ -84,7 +84,7 @@ export const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text);
 const SHORTEST_VIEW = 13;
 
 /** An equal string that keeps no other string alive: for retaining a string from the application. */
-export const detached = (text: string): string =>
+export const unsliced = (text: string): string =>
   text.length < SHORTEST_VIEW ? text : [text[0], text.slice(1)].join('');
 
 /** From this length on, the native encoder is faster than a loop. */
@@ -96,7 +96,7 @@ export function octetsFromText(text: string): Octets {
   for (let i = 0; i < text.length; i++) {
     if (text.charCodeAt(i) > 0x7f) return octetsFromBytes(Buffer.from(text));
   }
-  return detached(text) as Octets;
+  return unsliced(text) as Octets;
 }
 
 /** A new Buffer with the value of `octets`. Small ones share a pool, which costs a third as much as an allocation. */

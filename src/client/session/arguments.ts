@@ -3,7 +3,7 @@ import type { WatchKind } from '../../api/watches.ts';
 import { Err } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { type LongInput, longOf } from '../../base/model/zxid.ts';
-import { detached } from '../../base/util/bytes.ts';
+import { unsliced } from '../../base/util/bytes.ts';
 import { show } from '../../base/validation/values.ts';
 import { depthProblem, pathProblem } from '../../tree/paths.ts';
 
@@ -35,7 +35,7 @@ export function pathError(path: string): ZabError | null {
 export function checkedPath(path: string): string {
   const error = pathError(path);
   if (error !== null) throw error;
-  return detached(path);
+  return unsliced(path);
 }
 
 /** Checks the path of a znode to write, and returns it. Only a new znode has a `suffix`, which the server appends. */

@@ -18,7 +18,7 @@ import type {
   SetDataRequest,
   SyncRequest,
 } from '../../base/model/records.ts';
-import { detached, type Octets, octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
+import { type Octets, octetsFromBytes, octetsFromText, unsliced } from '../../base/util/bytes.ts';
 import { show } from '../../base/validation/values.ts';
 import { requestBody } from '../../io/wire/requests.ts';
 import { OPEN_ACL } from '../../tree/acl.ts';
@@ -30,7 +30,7 @@ import { OPERATIONS, USAGES } from './usages.ts';
 /*
  * Converts the arguments of the public API to requests. Values that no server would accept are rejected here with
  * BAD_ARGUMENTS. The leader checks ZooKeeper's other rules, so that every client gets the same errors. Strings are
- * detached, because the tree and the committed-log cache retain them.
+ * unsliced, because the tree and the committed-log cache retain them.
  */
 
 const FLAGS: Readonly<Record<CreateMode, number>> = {
@@ -68,7 +68,7 @@ export function checkedAcl(acl: readonly Acl[], path: string | undefined, about 
     if ((perms | 0) !== perms || typeof scheme !== 'string' || typeof id !== 'string') {
       throw badArgument(`${about}an ACL entry must have an integer perms, a string scheme and a string id`, path);
     }
-    return { perms, scheme: detached(scheme), id: detached(id) };
+    return { perms, scheme: unsliced(scheme), id: unsliced(id) };
   });
 }
 
@@ -97,7 +97,7 @@ export function createRequest(
   if (!isTtl && ttl !== undefined) throw badArgument(`a ttl is only valid with a TTL mode, not with ${mode}`, path);
   return {
     op: isTtl ? Op.createTtl : flags === CreateFlag.container ? Op.createContainer : plainOp,
-    path: detached(path),
+    path: unsliced(path),
     data: checkedData(data, path),
     acl: options?.acl === undefined ? defaultAcl : checkedAcl(options.acl, path),
     flags,
@@ -106,13 +106,13 @@ export function createRequest(
 }
 
 export function deleteRequest(path: string, options: VersionOptions | undefined): DeleteRequest {
-  return { op: Op.delete, path: detached(checkedTarget(path)), version: checkedVersion(options, path) };
+  return { op: Op.delete, path: unsliced(checkedTarget(path)), version: checkedVersion(options, path) };
 }
 
 export function setDataRequest(path: string, data: DataInput, options: VersionOptions | undefined): SetDataRequest {
   return {
     op: Op.setData,
-    path: detached(checkedTarget(path)),
+    path: unsliced(checkedTarget(path)),
     data: checkedData(data, path),
     version: checkedVersion(options, path),
   };
@@ -122,7 +122,7 @@ export function setAclRequest(path: string, acl: readonly Acl[], options: Versio
   checkOptions(USAGES.setAcl, options, path);
   return {
     op: Op.setAcl,
-    path: detached(checkedTarget(path)),
+    path: unsliced(checkedTarget(path)),
     acl: checkedAcl(acl, path),
     version: checkedVersion(options, path),
   };
@@ -150,7 +150,7 @@ function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp
     case 'setData':
       return setDataRequest(path, operation.data, operation);
     case 'check':
-      return { op: Op.check, path: detached(checkedTarget(path)), version: checkedVersion(operation, path) };
+      return { op: Op.check, path: unsliced(checkedTarget(path)), version: checkedVersion(operation, path) };
   }
 }
 

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { WatchEvent, Watcher } from '../../api/watches.ts';
 import { EventType, type EventTypeCode } from '../../base/model/codes.ts';
-import { detached } from '../../base/util/bytes.ts';
+import { unsliced } from '../../base/util/bytes.ts';
 import { SteadyMap } from '../../base/util/steady-map.ts';
 import { outer } from '../../tree/paths.ts';
 import type { WriteListener, ZnodeTree, ZnodeWrite } from '../../tree/tree.ts';
@@ -280,7 +280,7 @@ export class Watches implements TreeWatcher, WatchRegistry {
   }
 
   addOneShot(oneShots: OneShotWatches, table: 'data' | 'child', path: string, callback: Watcher): void {
-    const at = detached(outer(path));
+    const at = unsliced(outer(path));
     oneShots.add(table, at, callback);
     this.#oneShots.add(oneShots);
     if (table === 'data') this.#table.addData(at, oneShots);

@@ -3,7 +3,7 @@ import type { ZabError } from '../../base/model/errors.ts';
 import { deadlineIn } from '../../base/model/recipe-names.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
-import { detached, type Octets } from '../../base/util/bytes.ts';
+import { type Octets, unsliced } from '../../base/util/bytes.ts';
 import { SteadyMap } from '../../base/util/steady-map.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { until } from '../../io/async/waits.ts';
@@ -431,13 +431,13 @@ export class Contents<T> {
     if (key === undefined) return undefined;
     let entry = this.#entries.get(key);
     if (entry === undefined) {
-      entry = new Entry(detached(key));
+      entry = new Entry(unsliced(key));
       entry.expiry = this.#orphans.get(key);
       this.#entries.set(entry.key, entry);
       this.#order?.changed(entry.key);
       this.#orphans.delete(key);
       if (this.#entries.size === SMALL_MAP + 1) this.#rewritten.clear();
-    } else if (isWritten && this.#entries.size <= SMALL_MAP) this.#rewritten.set(detached(path), entry);
+    } else if (isWritten && this.#entries.size <= SMALL_MAP) this.#rewritten.set(unsliced(path), entry);
     return entry;
   }
 
