@@ -22,7 +22,7 @@ const MAX_HEADER = 6 * MAX_KEY_LENGTH + 3;
 export interface StoredKey {
   /** The start of the element's name. */
   readonly line: string;
-  readonly header: Uint8Array;
+  readonly header: string;
 }
 
 /** What a producer has put. */
@@ -37,12 +37,13 @@ export function storedKey(key: string, path: string): StoredKey {
   if (typeof key !== 'string') throw badArgument(`the orderingKey must be a string, not ${show(key)}`, path);
   if (key.length > MAX_KEY_LENGTH)
     throw badArgument(`an orderingKey of ${key.length} characters exceeds the limit of ${MAX_KEY_LENGTH}`, path);
-  const header = Buffer.from(`${JSON.stringify(key)}\n`);
-  return { line: `${KEY_PREFIX}${toHex(sha1(header).subarray(0, HASH_BYTES))}-`, header };
+  const header = `${JSON.stringify(key)}\n`;
+  return { line: `${KEY_PREFIX}${toHex(sha1(Buffer.from(header)).subarray(0, HASH_BYTES))}-`, header };
 }
 
-export const withHeader = ({ header }: StoredKey, encoded: Uint8Array | string): Uint8Array =>
-  Buffer.concat([header, typeof encoded === 'string' ? Buffer.from(encoded) : encoded]);
+/** The result is no view of the Buffer pool, because many puts can be pending. */
+export const withHeader = ({ header }: StoredKey, encoded: Uint8Array | string): Uint8Array | string =>
+  typeof encoded === 'string' ? header + encoded : new Uint8Array(Buffer.concat([Buffer.from(header), encoded]));
 
 /** Splits an element's data. If an operator has replaced the header too, all of the data is the value. */
 export function payloadOf(entry: Pick<ElementName, 'line'> | undefined, stored: Uint8Array | null): Payload {
