@@ -1,5 +1,5 @@
 import { Op } from '../base/model/codes.ts';
-import { octetsFromText, octetsToBytes, readInt } from '../base/util/bytes.ts';
+import { octetsFromText, readInt, unpooledBytes } from '../base/util/bytes.ts';
 import { inner } from './paths.ts';
 
 /**
@@ -23,7 +23,7 @@ export class PathFilter {
   constructor(path: string, isRecursive: boolean) {
     this.#path = inner(path);
     this.#prefix = isRecursive ? `${this.#path}/` : null;
-    this.#bytes = octetsToBytes(octetsFromText(path));
+    this.#bytes = unpooledBytes(octetsFromText(path));
   }
 
   has(path: string): boolean {

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Stat } from '../base/model/records.ts';
 import { makeZxid, sharedZxid } from '../base/model/zxid.ts';
-import { type Octets, octetsToBytes, octetsToText } from '../base/util/bytes.ts';
+import { type Octets, octetsToBytes, octetsToText, unpooledBytes } from '../base/util/bytes.ts';
 import {
   AVERSION,
   CTIME,
@@ -89,11 +89,17 @@ export class ZnodeData {
 
   /**
    * The data as bytes (a Buffer in Node.js), or null for a znode without data. It is a private copy, created on first
-   * access.
+   * access. A small Buffer keeps the pool of Node.js alive, so copy it with `new Uint8Array(data)` to cache it.
    */
   get data(): Uint8Array | null {
     if (this.#bytes === undefined) this.#bytes = this.octets === null ? null : octetsToBytes(this.octets);
     return this.#bytes;
+  }
+
+  /** Keeps `data` out of the Buffer pool, for a znode that is retained. @internal */
+  unpooled(): this {
+    this.#bytes = this.octets === null ? null : unpooledBytes(this.octets);
+    return this;
   }
 
   /** The data decoded as UTF-8; '' for null data. */

@@ -99,8 +99,18 @@ export function octetsFromText(text: string): Octets {
   return unsliced(text) as Octets;
 }
 
-/** A new Buffer with the value of `octets`. Small ones share a pool, which costs a third as much as an allocation. */
+/**
+ * A new Buffer with the value of `octets`, for brief use. A small one is a view of the process's pool. That costs a
+ * tenth as much as an allocation, but keeps 64 KiB alive.
+ */
 export const octetsToBytes = (octets: Octets): Uint8Array => Buffer.from(octets, 'latin1');
+
+/** Like {@link octetsToBytes}, for a Buffer that is retained. It keeps no other memory alive. */
+export function unpooledBytes(octets: Octets): Uint8Array {
+  const bytes = allocBytes(octets.length);
+  writeOctets(bytes, octets, 0);
+  return bytes;
+}
 
 const decoder = new TextDecoder();
 

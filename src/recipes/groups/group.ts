@@ -46,6 +46,6 @@ export class Group extends LiveList<Member> {
 
   protected read(name: string, znode: ZnodeData): Member | undefined {
     const id = this.#layout.idOf(name, znode);
-    return id === undefined ? undefined : { id, znode };
+    return id === undefined ? undefined : { id, znode: znode.unpooled() };
   }
 }

@@ -6,7 +6,7 @@ import type { Size } from '../../base/util/memory-account.ts';
 type Copier = () => unknown;
 
 const MUTATORS: readonly (readonly [type: new (...args: never[]) => object, methods: readonly string[]])[] = [
-  [Map, ['set', 'delete', 'clear']],
+  [Map, ['set', 'getOrInsert', 'getOrInsertComputed', 'delete', 'clear']],
   [Set, ['add', 'delete', 'clear']],
   [Date, Object.getOwnPropertyNames(Date.prototype).filter((name) => name.startsWith('set'))],
 ];
@@ -127,16 +127,18 @@ export function isUnchanged(copy: unknown, original: unknown): boolean {
   return fields === 0;
 }
 
-/** Returns a function that copies `value` if it contains binary data. The copy shares all other parts. */
+/**
+ * Returns a function that copies `value` if it contains binary data. The copy shares all other parts. The function
+ * retains no view that the codec has returned, because even the smallest keeps its whole buffer alive.
+ */
 function freeze(value: unknown, walk: Walk): Copier | undefined {
   const { visited, size } = walk;
   count(value, size);
   if (typeof value !== 'object' || value === null) return undefined;
-  if (value instanceof ArrayBuffer || ArrayBuffer.isView(value)) size.data += value.byteLength;
-  if (value instanceof ArrayBuffer) return () => value.slice(0);
-  if (value instanceof DataView) return () => new DataView(value.buffer.slice(0), value.byteOffset, value.byteLength);
-  // A Buffer's own `slice` does not copy.
-  if (ArrayBuffer.isView(value)) return () => Uint8Array.prototype.slice.call(value);
+  if (value instanceof ArrayBuffer || ArrayBuffer.isView(value)) {
+    size.data += value.byteLength;
+    return ofBinary(value);
+  }
   // Another codec or another client can nest more deeply than `json` would, which must not overflow the stack.
   if (!isData(value) || walk.depth > MAX_JSON_DEPTH) {
     size.isOpaque = true;
@@ -156,6 +158,21 @@ function freeze(value: unknown, walk: Walk): Copier | undefined {
   return copier;
 }
 
+function ofBinary(value: ArrayBuffer | ArrayBufferView): Copier {
+  const own = 'buffer' in value && value.byteLength < value.buffer.byteLength ? copyOfBinary(value) : value;
+  return () => copyOfBinary(own);
+}
+
+function copyOfBinary(value: ArrayBuffer | ArrayBufferView): ArrayBuffer | ArrayBufferView {
+  if (value instanceof ArrayBuffer) return value.slice(0);
+  // A Buffer's own `slice` does not copy.
+  if (!(value instanceof DataView)) return Uint8Array.prototype.slice.call(value);
+  return new DataView(value.buffer.slice(value.byteOffset, value.byteOffset + value.byteLength));
+}
+
+const shallowCopy = (value: object): Record<string, unknown> =>
+  Array.isArray(value) ? ([...value] as never) : Object.setPrototypeOf({ ...value }, Object.getPrototypeOf(value));
+
 function ofObject(value: object, walk: Walk): Copier | undefined {
   const binary: [name: string, copier: Copier][] = [];
   for (const name of Object.keys(value)) {
@@ -163,8 +180,10 @@ function ofObject(value: object, walk: Walk): Copier | undefined {
     if (copier !== undefined) binary.push([name, copier]);
   }
   if (binary.length === 0) return undefined;
+  const rest = shallowCopy(value);
+  for (const [name] of binary) rest[name] = undefined;
   return () => {
-    const copy = Array.isArray(value) ? [...value] : Object.setPrototypeOf({ ...value }, Object.getPrototypeOf(value));
+    const copy = shallowCopy(rest);
     for (const [name, copier] of binary) copy[name] = copier();
     return copy;
   };
@@ -172,5 +191,6 @@ function ofObject(value: object, walk: Walk): Copier | undefined {
 
 function ofCollection(value: Map<unknown, unknown> | Set<unknown>, walk: Walk): Copier | undefined {
   const copier = freeze([...value], walk) as (() => [unknown, unknown][]) | undefined;
-  return copier && (() => (value instanceof Map ? new Map(copier()) : new Set(copier())));
+  const isMap = value instanceof Map;
+  return copier && (() => (isMap ? new Map(copier()) : new Set(copier())));
 }

@@ -80,7 +80,7 @@ export class Claim implements Holder {
     this.context = context;
     this.entry = entry;
     this.token = token;
-    this.data = element.data;
+    this.data = element.unpooled().data;
     ({ data: this.payload, orderingKey: this.orderingKey } = payloadOf(entry, this.data));
     this.attempts = entry.attempts + attemptsIn(element.stat) - Number(isCounted);
     this.refunds = refundsIn(element.stat);

@@ -1,7 +1,7 @@
 import type { JsonOf } from '../../api/procedures.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { DECIMAL, INT, LONG, type NumberFormat } from '../../base/model/number-formats.ts';
-import { isAscii, type Octets, octetsFromBytes, octetsToBytes } from '../../base/util/bytes.ts';
+import { isAscii, type Octets, octetsFromBytes, octetsToBytes, unpooledBytes } from '../../base/util/bytes.ts';
 import { messageOf, orElse, orUndefined } from '../../base/util/exceptions.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { isThenable } from '../../base/validation/rules.ts';
@@ -285,9 +285,11 @@ export function undecodable(path: string, cause: unknown): ZabError {
 
 /** `decode` for data as the tree stores it. ASCII is its own text, so JSON rarely needs a detour through bytes. */
 export function octetsDecoder<T>(codec: Codec<T, never>): (data: Octets) => T {
-  const { format } = traitsOf(codec);
+  const { format, isPlain, check } = traitsOf(codec);
   if (format !== undefined) return format.read as (data: Octets) => T;
-  return (data) => (isPlainJson(codec) && isAscii(data) ? JSON.parse(data) : decodedBy(codec, octetsToBytes(data)));
+  // The application's codec can keep a view of the data inside an instance, where a map cannot replace it by a copy.
+  const toBytes = isPlain || check !== undefined ? octetsToBytes : unpooledBytes;
+  return (data) => (isPlainJson(codec) && isAscii(data) ? JSON.parse(data) : decodedBy(codec, toBytes(data)));
 }
 
 const reasonOf = (cause: unknown): string =>

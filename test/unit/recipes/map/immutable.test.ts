@@ -1,6 +1,7 @@
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { frozenJson, immutable } from '../../../../src/recipes/map/immutable.ts';
+import { orUndefined } from '../../../../src/base/util/exceptions.ts';
+import { frozenJson, immutable, readable } from '../../../../src/recipes/map/immutable.ts';
 
 it('leaves instances of classes alone, with all that they refer to', () => {
   const locale = { cache: {} };
@@ -33,3 +34,25 @@ it.each(['{"a":[1,"two",{"b":null}],"__proto__":{"c":[[]]}}', '"text"', `${'['.r
     expect(fast).toEqual(general);
   },
 );
+
+it.each([() => new Map([[1, 2]]), () => new Set([1]), () => new Date(0)])('no method changes %s', (create) => {
+  const value = immutable(create());
+  for (const name of Object.getOwnPropertyNames(Object.getPrototypeOf(value)))
+    for (const args of [[1], [3, 4], [5, () => 6]]) {
+      orUndefined(() => value[name](...args));
+      expect(value, name).toEqual(create());
+    }
+});
+
+it('gives each reader binary data that it can overwrite or transfer', () => {
+  const memory = () => Uint8Array.of(0, 0, 1, 2).buffer;
+  const create = () => [
+    new Uint8Array(memory(), 2),
+    new Float16Array(memory(), 2),
+    new DataView(memory(), 2),
+    memory(),
+  ];
+  const stored = immutable(create());
+  for (const binary of readable(stored)) (binary.buffer ?? binary).transfer();
+  expect(readable(stored)).toEqual(create());
+});
