@@ -98,8 +98,8 @@ export interface SimulationOptions {
    */
   readonly storage?: ((parts: ProcessParts) => Storage) | undefined;
   /**
-   * Makes the timers, `Date`, `performance.now`, `Math.random` and `crypto.randomUUID` of a simulated process its own:
-   * they pause, drift and die with it, and follow the seed. Other code is unaffected, and `close()` restores the
+   * Makes the timers, `Date`, `Temporal.Now`, `performance.now`, `Math.random` and the UUIDs of a simulated process its
+   * own: they pause, drift and die with it, and follow the seed. Other code is unaffected, and `close()` restores the
    * globals. Without it, a process that waits for a real timer fails the run.
    *
    * @default false

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { randomUUID } from 'node:crypto';
+import { randomUUID, randomUUIDv7 } from 'node:crypto';
 import timers from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -138,11 +138,29 @@ test('the time is that of the process', async () => {
       7,
     ]);
     expect(new Date().constructor).toBe(Date);
+    expect(Number.parseInt(randomUUIDv7().replace('-', '').slice(0, 12), 16)).toBe(clock.wall());
     seen = [Date.now() - wall, performance.now(), process.uptime(), process.hrtime(hrtime), process.hrtime.bigint()];
   });
   sim.machine(client.id).jumpWall(-10_000);
   await sim.advance(2000);
   expect(seen).toEqual([-8500, 1500, 1.5, [1, 500_000_000], 1_500_000_000n]);
+});
+
+test('every function of Temporal.Now follows the wall clock of the process', () => {
+  const { client } = bed();
+  const read = (name) => [name, String(Temporal.Now[name]('Asia/Tokyo'))];
+  const names = Object.getOwnPropertyNames(Temporal.Now).filter((name) => name !== 'timeZoneId');
+  let seen = null;
+  client.spawn(() => (seen = { ...Object.fromEntries(names.map(read)), local: Temporal.Now.plainTimeISO().hour }));
+  expect(seen).toEqual({
+    instant: '2020-01-01T00:00:00Z',
+    zonedDateTimeISO: '2020-01-01T09:00:00+09:00[Asia/Tokyo]',
+    plainDateTimeISO: '2020-01-01T09:00:00',
+    plainDateISO: '2020-01-01',
+    plainTimeISO: '09:00:00',
+    local: new Date('2020-01-01T00:00:00Z').getHours(),
+  });
+  expect(Temporal.Now.plainDateISO().year).toBeGreaterThan(2020);
 });
 
 test('the wall clocks of all processes agree at first', async () => {
@@ -158,14 +176,14 @@ test('random numbers follow the seed, and differ between processes and restarts'
     const { sim, client } = bed(seed);
     const drawn = [];
     for (const each of [client, sim.client()])
-      each.spawn(() => drawn.push(Math.random(), crypto.randomUUID(), randomUUID()));
+      each.spawn(() => drawn.push(Math.random(), crypto.randomUUID(), randomUUID(), randomUUIDv7()));
     client.crash();
     client.restart();
     return drawn;
   };
   const drawn = draws(1);
   expect(draws(1)).toEqual(drawn);
-  expect(new Set([...drawn, ...draws(2)]).size).toBe(18);
+  expect(new Set([...drawn, ...draws(2)]).size).toBe(24);
   expect(drawn[0]).toSatisfy((value) => value >= 0 && value < 1);
   expect(drawn[1]).toMatch(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
 });
