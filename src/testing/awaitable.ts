@@ -36,11 +36,11 @@ export function awaitable<T extends object>(target: T, kernel: Kernel, machine: 
       return Promise.reject(new ProcessDied(machine.id));
     }
     let died = (): void => {};
-    const death = new Promise<never>((_, reject) => {
+    const settled = new Promise((resolve, reject) => {
+      promise.then(resolve, reject);
       died = () => reject(new ProcessDied(machine.id));
       machine.onKill.add(died);
-    });
-    const settled = Promise.race([promise, death]).finally(() => machine.onKill.delete(died));
+    }).finally(() => machine.onKill.delete(died));
     return kernel.keepRunning(settled).then(wrap);
   };
 

@@ -3,12 +3,13 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { Session, SessionOptions } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { formatZxid, type LongInput } from '../../base/model/zxid.ts';
-import { clearTimeout, setTimeout } from '../../base/util/host-timers.ts';
+import { setTimeout } from '../../base/util/host-timers.ts';
 import { optionError } from '../../base/validation/values.ts';
 import { badArgument, checkedLong } from '../../client/session/arguments.ts';
 import type { MemoryNetwork } from '../../io/transport/memory.ts';
 import { voterIds } from '../../operations/fleet/policy.ts';
 import type { TestEnsemble } from './api.ts';
+import { atMost } from './at-most.ts';
 import { isAtRest } from './at-rest.ts';
 import type { MemoryFleet } from './fleet.ts';
 import { LOOPBACK, type LoopbackPort } from './loopback-port.ts';
@@ -170,12 +171,7 @@ export class MemoryEnsemble implements TestEnsemble {
 
   /** Ends the recipes while the quorum still exists, which they need to finish without an error. */
   async #endRecipes(step: 'drain' | 'interrupt'): Promise<void> {
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const timeout = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, DRAIN_TIMEOUT);
-    });
-    await Promise.race([Promise.all(this.#members.map((member) => member.endRecipes(step))), timeout]);
-    clearTimeout(timer);
+    await atMost(DRAIN_TIMEOUT, Promise.all(this.#members.map((member) => member.endRecipes(step))));
   }
 
   #checkOpen(): void {

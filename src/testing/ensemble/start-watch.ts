@@ -2,6 +2,7 @@ import type { EnsembleNode } from '../../api/node.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { clearTimeout, setTimeout } from '../../base/util/host-timers.ts';
 import type { Transport, TransportHandler } from '../../seams/transport.ts';
+import { atMost } from './at-most.ts';
 
 /** Time is counted in steps of this many ms, so that a blocked event loop uses up little of it. */
 const STEP = 100;
@@ -22,11 +23,7 @@ export class StartWatch {
 
   /** Waits for the cleanup after a failed start, but not for ever: the seam that stalled might not close either. */
   closed(closing: Promise<unknown>): Promise<unknown> {
-    if (this.#seams.length === 0) return closing;
-    return new Promise<unknown>((resolve, reject) => {
-      const timer = setTimeout(resolve, SILENCE_LIMIT);
-      closing.then(resolve, reject).finally(() => clearTimeout(timer));
-    });
+    return this.#seams.length === 0 ? closing : atMost(SILENCE_LIMIT, closing);
   }
 
   /** Notes when the transport of a node opens, and when it delivers a message. */
@@ -53,7 +50,8 @@ export class StartWatch {
   started(start: Promise<void>, nodes: readonly EnsembleNode[]): Promise<void> {
     if (this.#seams.length === 0) return start;
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const expiry = new Promise<never>((_, reject) => {
+    return new Promise<void>((resolve, reject) => {
+      start.then(resolve, reject);
       const fail = (why: string): void =>
         reject(
           new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: the test ensemble did not start, and was closed: ${why}`),
@@ -73,7 +71,6 @@ export class StartWatch {
         timer = setTimeout(() => check(sinceStart + STEP, areOpen ? sinceOpen + STEP : 0), STEP);
       };
       check(0, 0);
-    });
-    return Promise.race([start, expiry]).finally(() => clearTimeout(timer));
+    }).finally(() => clearTimeout(timer));
   }
 }

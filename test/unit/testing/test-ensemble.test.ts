@@ -1,8 +1,9 @@
+import { createHook } from 'node:async_hooks';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { createConnection } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { connect, formatZxid, type Session } from '../../../src/index.ts';
+import { connect, formatZxid, memoryStorage, type Session } from '../../../src/index.ts';
 import { json, keepSession, Lock, Queue } from '../../../src/recipes/index.ts';
 import { createTestEnsemble, type TestEnsemble, type TestEnsembleOptions } from '../../../src/testing/index.ts';
 import { eventually, passes } from '../../support/waiting.ts';
@@ -269,4 +270,19 @@ describe('misuse and closing', () => {
     const calls = [ensemble.stop(1), ensemble.restart(1), ensemble.isolate(1), ensemble.heal(), ensemble.openSession()];
     for (const call of calls) await expect(call).rejects.toMatchObject({ code: 'NODE_STOPPED' });
   });
+});
+
+test('a closed ensemble leaves no pending promise for a test runner to report', async () => {
+  const pending = new Map<number, Error>();
+  const hook = createHook({
+    init: (id, type) => type === 'PROMISE' && pending.set(id, new Error()),
+    promiseResolve: (id) => pending.delete(id),
+  }).enable();
+  cleanups.push(() => hook.disable());
+  const ensemble = await start({ fleet: true, storage: () => memoryStorage() });
+  await ensemble.node(1).session.set('/a', 'b');
+  await ensemble.close();
+  await new Promise(setImmediate);
+  hook.disable();
+  expect([...pending.values()].map(({ stack }) => stack).filter((stack) => stack.includes('/src/'))).toEqual([]);
 });
