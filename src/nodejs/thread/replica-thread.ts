@@ -1,3 +1,4 @@
+import { pathToFileURL } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { brotliDecompressSync } from 'node:zlib';
 import { ZabError } from '../../base/model/errors.ts';
@@ -25,15 +26,20 @@ export interface ThreadStart extends ResolvedThread {
  */
 export function startThread(name: string, start: ThreadStart): ReplicaLink {
   const file = installedFile('worker.js');
+  const entry = file === undefined ? workerScript(unpack) : moduleImporting(file);
   const options: WorkerOptions = { workerData: start, name, eval: file === undefined };
   const { youngLimit } = hostMemory();
   // This option also counts the space for large young objects, which adds a half.
   if (Number.isFinite(youngLimit) && start.options.manageGc !== false)
     options.resourceLimits = { maxYoungGenerationSizeMb: (1.5 * youngLimit) / (1 << 20) };
   // For `new` with a computed path, Turbopack compiles every file of the package, and fails on the declarations.
-  const worker: Worker = Reflect.construct(Worker, [file ?? workerScript(unpack), options]);
+  const worker: Worker = Reflect.construct(Worker, [entry, options]);
   return new WorkerLink(worker);
 }
+
+/** A thread inherits `--input-type`, which forbids a file as its entry point. A script would skip `--import`. */
+const moduleImporting = (file: string): URL =>
+  new URL(`data:text/javascript,${encodeURIComponent(`import ${JSON.stringify(pathToFileURL(file))}`)}`);
 
 const unpack = (packed: string): string => brotliDecompressSync(Buffer.from(packed, 'base64')).toString();
 
