@@ -99,6 +99,15 @@ test('console.log shows errors and znodes by their names', () => {
   expect(shown).toMatch(/^ZnodeData \{/m);
 });
 
+test('a thread starts under --input-type, and loads what --import names', () => {
+  const preload = 'data:text/javascript,import { writeSync } from "node:fs"; writeSync(1, "preloaded ")';
+  const program = `import { createEnsembleNode } from 'zab-ensemble';
+    const node = await createEnsembleNode({ dataDir: process.argv[1], thread: true });
+    await node.stop();`;
+  const flags = ['--input-type=module', '--import', preload];
+  expect(node(...flags, '-e', program, temporaryDirectory('thread'))).toBe('preloaded preloaded ');
+});
+
 test('the links of its pages lead to files that are in it', () => {
   const names = new Set(files(installed));
   const pages = [...names].filter((name) => name.endsWith('.md'));
