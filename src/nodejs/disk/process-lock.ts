@@ -76,7 +76,7 @@ export function takeLock(
 ): void {
   const lock = new ProcessLock(path, notes, times, calls);
   lock.take(mode).then(
-    () => done(null, (unlocked) => lock.release().then(() => unlocked(null), unlocked)),
+    () => done(null, (unlocked) => void lock.release().then(() => unlocked(null), unlocked)),
     (error) => done(error),
   );
 }
