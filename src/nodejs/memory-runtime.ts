@@ -24,14 +24,14 @@ function read(): MemoryReading {
   const { rss, heapUsed, external } = process.memoryUsage();
   const spaces = IS_NODE_JS ? getHeapSpaceStatistics().filter(({ space_name }) => space_name.startsWith('new_')) : [];
   const young = spaces.reduce((sum, { space_used_size }) => sum + space_used_size, 0);
-  return { resident: rss, process: anonymousBytes() || rss, heap: heapUsed - young, buffers: external };
+  return { resident: rss, process: unreclaimableBytes() || rss, heap: heapUsed - young, buffers: external };
 }
 
-/** The resident set without about 40 MiB of the runtime's own file, which Linux drops before it kills a process. */
-function anonymousBytes(): number {
+/** The resident set without the pages of files on a disk, which Linux drops before it kills a process. */
+function unreclaimableBytes(): number {
   try {
     const status = IS_NODE_JS && process.platform === 'linux' ? readFileSync('/proc/self/status', 'latin1') : '';
-    return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(status)?.[1] ?? 0);
+    return status.matchAll(/^Rss(?:Anon|Shmem):\s*(\d+)/gm).reduce((sum, [, kib]) => sum + 1024 * Number(kib), 0);
   } catch {
     // The permission model of Node.js can forbid that file.
     return 0;

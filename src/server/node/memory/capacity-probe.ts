@@ -11,6 +11,11 @@ const STEP = 1 / 128;
 /** What a replica thread with an empty tree adds to the process (docs/reference/benchmarks.md). */
 const THREAD_BYTES = 56 << 20;
 /**
+ * What a busy process needs of the runtime's file, which is about 50 MiB resident. The kernel drops those pages before
+ * it kills a process, but with 24 MiB the process keeps reading them again.
+ */
+const CODE_BYTES = 32 << 20;
+/**
  * The heap that a consumer needs for each element of its queue, in bytes. A backlog grows while no consumer runs, so that
  * cannot be measured in time.
  */
@@ -48,9 +53,9 @@ export class CapacityProbe {
     this.#host = host;
     this.#clock = clock;
     this.#timer = new Timer(clock);
-    const { resident, heap, buffers } = memory.read();
+    const { resident, process, heap, buffers } = memory.read();
     this.#empty = { heap, buffers };
-    const rest = Math.max(0, resident - heap - buffers);
+    const rest = Math.max(0, Math.min(resident, process + CODE_BYTES) - heap - buffers);
     const [overhead, trees] = hasThread ? [rest + THREAD_BYTES, 2] : [rest, 1];
     this.#limits = { heap: memory.heapLimit, process: memory.limit, overhead, trees };
     this.#capacity = capacityOf(0, this.#empty, this.#empty, this.#limits);

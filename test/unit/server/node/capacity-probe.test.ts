@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { CapacityProbe } from '../../../../src/server/node/memory/capacity-probe.ts';
 
 const MIB = 1 << 20;
@@ -14,7 +14,7 @@ function probed() {
   const memory = {
     limit: Infinity,
     heapLimit: 256 * MIB,
-    read: () => ({ resident: 0, heap: (state.live + state.garbage) * MIB, buffers: 0 }),
+    read: () => ({ resident: 0, process: 0, heap: (state.live + state.garbage) * MIB, buffers: 0 }),
     collect() {
       state.forced++;
       now += 50;
@@ -88,4 +88,16 @@ test('a map that has been opened counts at once, even if it takes more than esti
   state.maps.objects = 90 * MIB;
   collect();
   expect(state.capacity).toBeLessThan(16);
+});
+
+test('resident pages of files count only as far as a process needs them to run', () => {
+  const capacities = (...readings: [process: number, resident: number][]) =>
+    readings.map(([process, resident]) => {
+      const read = () => ({ resident: resident * MIB, process: process * MIB, heap: 0, buffers: 0 });
+      const measured = vi.fn();
+      const memory = { limit: 256 * MIB, heapLimit: Infinity, read };
+      new CapacityProbe(memory, { setTimer() {}, clearTimer() {} }, false, { measured });
+      return measured.mock.lastCall[0] / MIB;
+    });
+  expect(capacities([100, 100], [100, 132], [100, 150], [100, 900])).toEqual([23, 15, 15, 15]);
 });
