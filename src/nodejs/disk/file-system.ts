@@ -90,7 +90,7 @@ function fileSystemOn(lanes: () => Lanes, access: FileAccess): FileSystem {
       try {
         lanes().urgent.statfs(path, (error, stats) => {
           if (error) return done(error);
-          const space = { free: stats.bavail * stats.bsize, total: stats.blocks * stats.bsize };
+          const space = { free: stats.bavail * stats.frsize, total: stats.blocks * stats.frsize };
           lanes().urgent.stat(path, (failure, found) =>
             failure ? done(failure) : done(null, { ...space, device: found.dev }),
           );
