@@ -110,6 +110,8 @@ export class FileModes {
     const levels = [path];
     while (isMissing && dirname(levels[0]) !== levels[0] && this.#rootOf(dirname(levels[0])) !== undefined)
       levels.unshift(dirname(levels[0]));
+    // A directory that exists needs no parent, which the permission model might hide.
+    while (isMissing && levels.length > 1 && (await statOf(calls, levels[0])) !== undefined) levels.shift();
     if (isMissing && (await statOf(calls, dirname(levels[0]))) === undefined) await create(dirname(levels[0]), 0o777);
     for (const level of levels) {
       if ((await create(level, mode)) === undefined || this.#fileMode === undefined || !hasModes()) continue;

@@ -8,8 +8,9 @@ import { deleteFile, openFile, renameFile } from './busy-files.ts';
 import type { FileCalls } from './file-calls.ts';
 import { type FileAccess, FileModes } from './file-modes.ts';
 import { startIoThread } from './io-thread.ts';
+import { pooledCalls } from './pooled-calls.ts';
 import { takeLock } from './process-lock.ts';
-import { explainSync, syncDirectory } from './sync-directory.ts';
+import { syncDirectory } from './sync-directory.ts';
 import { WriteThread } from './write-thread.ts';
 
 /**
@@ -34,7 +35,7 @@ interface Lanes {
 
 /** The real file system. */
 export const nodeFileSystem = (access: FileAccess = {}): FileSystem =>
-  fileSystemOn(() => ({ urgent: fs, bulk: fs }), access);
+  fileSystemOn(() => ({ urgent: pooledCalls, bulk: pooledCalls }), access);
 
 /**
  * The real file system, isolated from the application's work in libuv's thread pool. Both of its threads start with the
@@ -210,7 +211,7 @@ class NodeFile implements ChainingFile {
   chainAfter(other: OpenFile, length: number): WriteChain | undefined {
     if (!(#fd in other)) return undefined;
     // A program that has not asked for threads might forbid them, and libuv's pool is only slightly slower.
-    this.#thread ??= new WriteThread(this.#calls === fs ? undefined : defaultLogger);
+    this.#thread ??= new WriteThread(this.#calls === pooledCalls ? undefined : defaultLogger);
     const thread = this.#thread;
     thread.count();
     if (!thread.takes(length)) return undefined;
@@ -229,7 +230,7 @@ class NodeFile implements ChainingFile {
   }
 
   datasync(done: FileDone): void {
-    this.#calls.fdatasync(this.#fd, (error) => done(explainSync(error)));
+    this.#calls.fdatasync(this.#fd, normalized(done));
   }
 
   close(done: FileDone): void {

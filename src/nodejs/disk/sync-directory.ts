@@ -22,14 +22,6 @@ export function syncDirectory(
   };
   calls.open(path, constants.O_RDONLY, 0, (openError, fd) => {
     if (openError) return finish(openError);
-    calls.fsync(fd, (syncError) => calls.close(fd, (closeError) => finish(explainSync(syncError), closeError)));
+    calls.fsync(fd, (syncError) => calls.close(fd, (closeError) => finish(syncError, closeError)));
   });
-}
-
-/** Adds the remedy to the error of a sync that the permission model has refused. */
-export function explainSync(error?: NodeJS.ErrnoException | null): Error | null {
-  if (error?.code !== 'ERR_ACCESS_DENIED') return error ?? null;
-  const why = 'Node.js disables fsync under --permission, even with --allow-fs-write, so no write could be durable';
-  const remedy = 'Run the replica without that flag, or use connect() in this process';
-  return Object.assign(new Error(`${why}. ${remedy}`, { cause: error }), { code: error.code });
 }

@@ -1,5 +1,5 @@
 import * as fs from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Members } from '../../api/members.ts';
@@ -11,6 +11,7 @@ import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { type IdentityRecord, parseIdentity } from '../../zab/identity.ts';
 import { renameFile } from '../disk/busy-files.ts';
 import { FileModes } from '../disk/file-modes.ts';
+import { pooledCalls } from '../disk/pooled-calls.ts';
 import { takeLock } from '../disk/process-lock.ts';
 
 /** The id and membership that an earlier run stored in a data directory. As in ZooKeeper, the id is in `myid`. */
@@ -57,7 +58,9 @@ function checkUnlocked(dataDir: string): Promise<void> {
 }
 
 async function writeDurably(path: string, text: string, modes: FileModes): Promise<void> {
-  await writeFile(path, text, { mode: await modes.modeOf(path), flush: true });
+  await using file = await open(path, 'w', await modes.modeOf(path));
+  await file.writeFile(text);
+  await promisify(pooledCalls.fsync)(file.fd);
   await modes.created(path);
 }
 

@@ -1,14 +1,33 @@
-import { expect, test } from 'vitest';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import { freePortRanges } from '../../../examples/support/ports.ts';
 import { bundle } from '../../support/bundle.ts';
 import { runChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 
-test('a start under the permission model says why it fails', async () => {
-  const library = await bundle(new URL('../../../src/index.ts', import.meta.url));
+let library: URL;
+beforeAll(async () => {
+  library = await bundle(new URL('../../../src/index.ts', import.meta.url));
+});
+
+/** Starts a node in a process that has rights for the data directory, but not for its parent. */
+async function start(options: object, ...more: string[]): Promise<string> {
+  const dataDir = temporaryDirectory('permission');
   const program = `import(${JSON.stringify(library)})
-    .then(({ createEnsembleNode }) => createEnsembleNode({ dataDir: process.argv[1] }))
-    .then((node) => node.stop(), ({ name, code, message }) => console.log(name, code, message))`;
-  const flags = ['--permission', '--allow-net', '--allow-fs-read=*', '--allow-fs-write=*'];
-  const { stdout } = await runChild(process.execPath, [...flags, '-e', program, temporaryDirectory('permission')]);
-  expect(stdout).toMatch(/^ZabError ERR_ACCESS_DENIED .*Node.js disables fsync under --permission.* without that flag/);
+    .then(({ createEnsembleNode }) => createEnsembleNode(${JSON.stringify({ dataDir, ...options })}))
+    .then((node) => node.session.set('/a', 'b').then(() => node.shutdown()))
+    .then(() => console.log('started'), ({ name, code, message }) => console.log(name, code, message))`;
+  const readable = [join(import.meta.dirname, '../../..'), dataDir].map((path) => `--allow-fs-read=${path}`);
+  const flags = ['--permission', '--allow-net', ...readable, `--allow-fs-write=${dataDir}`, ...more];
+  return (await runChild(process.execPath, [...flags, '-e', program])).stdout;
+}
+
+test('a start that may not use a thread says why it needs one', async () => {
+  expect(await start({})).toMatch(/^ZabError ERR_ACCESS_DENIED .*disables fsync under --permission.*--allow-worker/);
+});
+
+test('a fleet starts with --allow-worker', async () => {
+  const [port] = await freePortRanges(1, 3);
+  const fleet = { name: 'shop', discover: `127.0.0.1:${port}`, port, voters: 1, thread: true };
+  expect(await start(fleet, '--allow-worker')).toBe('started\n');
 });
