@@ -27,7 +27,7 @@ const inMap = (codec, value) => async (node) => {
 
 const pendingPut = (codec, value) => async (node, ensemble) => {
   const queue = new Queue(node.session, '/queue', { codec });
-  await ensemble.isolate(1);
+  await ensemble.stop(2);
   return () => void queue.put(value, { orderingKey: 'key' }).catch(() => {});
 };
 
@@ -60,13 +60,14 @@ const USES = {
 };
 
 test.each(Object.entries(USES))('%s keeps no pool alive', async (_, prepare) => {
-  const ensemble = await createTestEnsemble();
+  const ensemble = await createTestEnsemble(2);
   onTestFinished(() => ensemble.close());
   const step = await prepare(ensemble.node(1), ensemble);
   const pool = nextPool();
-  const kept = await step();
+  const kept = [await step()];
+  onTestFinished(() => void kept.pop());
   nextPool();
   await turn();
   collect();
-  expect([pool.deref(), kept]).toEqual([undefined, kept]);
+  expect(pool.deref()?.byteLength).toBeUndefined();
 });
