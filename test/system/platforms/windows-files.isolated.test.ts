@@ -65,7 +65,12 @@ describe('a file that another program has open', () => {
     fs.writeFileSync(at('zoo.cfg'), 'server.1=localhost:1:2\n');
     emulateWindows();
     const failed = failTwice('rename', 'EPERM');
-    intercept(fs, 'fsync', () => (_fd, done) => setImmediate(done, systemError('EPERM')));
+    intercept(
+      fs,
+      'fsync',
+      (real) => (fd, done) =>
+        fs.fstatSync(fd).isDirectory() ? setImmediate(done, systemError('EPERM')) : real(fd, done),
+    );
     await keepMembers(at('zoo.cfg'), 0x2an, [{ id: 1, host: 'localhost', quorumPort: 1, electionPort: 2 }]);
     await membershipStore(at('')).commitId(7);
     expect(fs.readFileSync(at('zoo.cfg'), 'utf8')).toContain('zoo.cfg.dynamic.2a');
