@@ -1,4 +1,3 @@
-import PQueue from 'p-queue';
 import { messageOf } from '../../base/util/exceptions.ts';
 import { TransientMap } from '../../base/util/transient-map.ts';
 import { show } from '../../base/validation/values.ts';
@@ -6,6 +5,7 @@ import { awaitRecord } from '../../client/kept/cleanup.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
 import { onAbort } from '../../io/async/abort.ts';
+import { TaskPool } from '../../io/async/task-pool.ts';
 import { anySignal, sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkedRetries, checkedTimeout, delayAfter, timeLimit } from '../runtime/attempts.ts';
@@ -109,10 +109,6 @@ export class Worker<T> {
   readonly #starting = new TransientMap<Claim, true>();
   readonly #shortage: Shortage;
   #wake = (): void => {};
-  /**
-   * Limits the elements in progress. One that was claimed early starts only when an earlier one has left the worker.
-   */
-  readonly #slots: PQueue;
   /** The tail of the chain of final attempts that run one at a time. */
   #suspects: Promise<unknown> = Promise.resolve();
 
@@ -128,7 +124,6 @@ export class Worker<T> {
     this.#handler = handler;
     this.#signal = signal;
     this.#concurrency = concurrency;
-    this.#slots = new PQueue({ concurrency });
     this.#attempts = attempts;
     this.#backoff = backoff;
     this.#shortage = new Shortage(host.clock);
@@ -140,10 +135,12 @@ export class Worker<T> {
     const fatal = new AbortController();
     using shutdown = shutdownNotice(this.#host.source);
     const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, shutdown.signal, fatal.signal]);
+    // An element that was claimed early starts only when an earlier one has left the worker.
+    const slots = new TaskPool(this.#concurrency);
     const start = (claim: Claim): void => {
       this.#busy.set(claim, true);
       if (!this.#isSuspect(claim)) this.#starting.set(claim, true);
-      void this.#slots.add(async () => {
+      slots.add(async () => {
         try {
           await this.#schedule(claim, stop);
         } catch (error) {
@@ -162,7 +159,7 @@ export class Worker<T> {
     } catch (error) {
       if (!stop.aborted) fatal.abort(error);
     }
-    await this.#slots.onIdle();
+    await slots.idle();
     await Promise.allSettled(
       [...this.#parked].map((claim) => awaitRecord(claim.context.session, claim.giveBack(), stop)),
     );

@@ -1,6 +1,6 @@
-import PQueue from 'p-queue';
 import type { SnapshotSource } from '../../base/model/records.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
+import { TaskPool } from '../../io/async/task-pool.ts';
 import type { QuorumLink } from '../../seams/transport.ts';
 import { Packet } from '../../zab/messages.ts';
 import type { LinkPacer } from './link-pacer.ts';
@@ -18,7 +18,7 @@ export interface StreamHost {
  * loop nor another learner.
  */
 export class SnapshotStreams {
-  readonly #queue: PQueue;
+  readonly #pool: TaskPool;
   readonly #active = new Set<QuorumLink>();
 
   constructor(
@@ -26,7 +26,7 @@ export class SnapshotStreams {
     readonly pacer: LinkPacer,
     readonly host: StreamHost,
   ) {
-    this.#queue = new PQueue({ concurrency });
+    this.#pool = new TaskPool(concurrency);
   }
 
   start(link: QuorumLink, open: () => SnapshotSource): void {
@@ -53,7 +53,7 @@ export class SnapshotStreams {
       this.#active.delete(link);
       this.host.streamDone(link);
     };
-    this.#queue.add(run).catch((error: unknown) => this.host.streamFailed(error));
+    this.#pool.add(() => run().catch((error: unknown) => this.host.streamFailed(error)));
   }
 
   /** The link has closed, so its stream ends when the pacer wakes it. */

@@ -272,15 +272,18 @@ describe('misuse and closing', () => {
   });
 });
 
-test('a closed ensemble leaves no pending promise for a test runner to report', async () => {
+test('a closed ensemble leaves no pending promise or resource for a test runner to report', async () => {
   const pending = new Map<number, Error>();
   const hook = createHook({
-    init: (id, type) => type === 'PROMISE' && pending.set(id, new Error()),
+    init: (id, type) => /^(?:PROMISE|PQueueTask)$/.test(type) && pending.set(id, new Error()),
     promiseResolve: (id) => pending.delete(id),
   }).enable();
   cleanups.push(() => hook.disable());
   const ensemble = await start({ fleet: true, storage: () => memoryStorage() });
-  await ensemble.node(1).session.set('/a', 'b');
+  const queue = new Queue(ensemble.node(1).session, '/jobs', { codec: json() });
+  await queue.put(1);
+  const stopping = new AbortController();
+  await queue.work(() => stopping.abort(), { signal: stopping.signal });
   await ensemble.close();
   await new Promise(setImmediate);
   hook.disable();

@@ -106,7 +106,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the application closes its session next',
     rule: 'worker',
     file: 'src/recipes/queues/worker.ts',
-    find: 'await this.#slots.onIdle();',
+    find: 'await slots.idle();',
     replace: '',
     seeds: 5,
   },
