@@ -18,8 +18,9 @@ const isSet = ({ write }: BlindCall): boolean => write.addition === undefined;
 export function divideBlind<Call extends BlindCall>(
   parts: MapParts<unknown, never>,
   all: readonly Call[],
-): { calls: Call[]; sections: Section<Call>[]; increments: IncrementOf<Call>[] } {
+): { calls: Call[]; mixed: Call[]; sections: Section<Call>[]; increments: IncrementOf<Call>[] } {
   const taken: Call[] = [];
+  const mixed: Call[] = [];
   const sections: Section<Call>[] = [];
   const increments: IncrementOf<Call>[] = [];
   parts.contents.apply();
@@ -32,7 +33,7 @@ export function divideBlind<Call extends BlindCall>(
       if (changes === 0) next++;
     }
     // Calls that alternate would need a round each, whereas a reading round takes them all.
-    if (changes > 1) all[next].write.isBlind = false;
+    if (changes > 1) mixed.push(all[next]);
     const calls = all.slice(from, next);
     const last = all[next - 1];
     if (isSet(last)) {
@@ -43,5 +44,5 @@ export function divideBlind<Call extends BlindCall>(
     for (const call of calls) taken.push(call);
     bytes += last.bytes + OPERATION_BYTES + 2 * key.length;
   }
-  return { calls: taken, sections, increments };
+  return { calls: taken, mixed, sections, increments };
 }

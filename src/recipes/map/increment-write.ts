@@ -11,7 +11,7 @@ const NO_NUMBERS = 'increment needs a map with the codec int, long or decimal. W
 
 /** One call of `increment`. */
 export class IncrementWrite implements MapWrite<number>, Addition {
-  isBlind = true;
+  readonly isBlind = true;
   readonly format: NumberFormat;
   readonly expiry: string | undefined;
   readonly keepsExpiry: boolean;

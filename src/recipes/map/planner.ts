@@ -118,9 +118,9 @@ export class MapPlanner implements Planner<MapCall, void> {
 
   async read({ session, signal, lanes, isOptimistic }: Round<MapCall>): Promise<void> {
     const whole = this.#parts.layout.queueOf();
-    const givesWay = ({ first, turn }: Lane<MapCall>): boolean =>
+    const mustWait = ({ first, turn }: Lane<MapCall>): boolean =>
       first?.write.key === undefined && (isOptimistic || turn !== whole);
-    if ([...lanes].some(givesWay)) await new WriteTurn(session, whole).letPass(signal);
+    if ([...lanes].some(mustWait)) await new WriteTurn(session, whole).letPass(signal);
     await this.#parts.catchUp(session, signal);
   }
 
@@ -130,9 +130,10 @@ export class MapPlanner implements Planner<MapCall, void> {
   }
 
   #planBlind(round: Round<MapCall>): Next<MapCall> {
-    const { calls, sections, increments } = divideBlind(this.#parts, round.calls);
+    const { calls, mixed, sections, increments } = divideBlind(this.#parts, round.calls);
     const plan: Plan<MapCall> = {
       calls,
+      mixed,
       sections,
       operations: operationsOf(sections),
       applied: () => this.#parts.catchUp(round.session, round.signal),
@@ -334,8 +335,8 @@ export class MapPlanner implements Planner<MapCall, void> {
       calls.length === 1 &&
       drafts.some(({ deletesExpired }) => deletesExpired)
     ) {
-      calls[0].isAlone = calls[0].write.sparesExpired = true;
-      return undefined;
+      calls[0].write.sparesExpired = true;
+      return 'suspect';
     }
     await requireConflict(round, error, failed);
     // The round brings only this map up to date.

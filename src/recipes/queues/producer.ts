@@ -7,8 +7,7 @@ import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import { type Next, operationsOf, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
-import type { CallTerms } from '../runtime/writer/write-call.ts';
-import { WriteCall } from '../runtime/writer/write-call.ts';
+import { type CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
 import { markersOf } from './context.ts';
 import { inCallOrder } from './id-order.ts';
@@ -26,13 +25,14 @@ import {
 import { repairQueue } from './repair.ts';
 import { retryInQueue } from './retry-in-queue.ts';
 
-type Put = WriteCall<CallTerms & { readonly batch: Batch }>;
+/** `refusals` counts the refused plans that would have stored the batch. */
+type Put = WriteCall<CallTerms & { readonly batch: Batch; refusals: number }>;
 
 /** Stores a batch after the session's earlier ones. `waits` says that the call blocks while the queue is full. */
 export function submitPut(queue: QueuePart, batch: Batch, waits: boolean, options?: WriteOptions): Promise<PutResult> {
   const { source, path, parents, clock, limit } = queue;
   const cause = (): unknown => (writer.planner.isFull ? `the queue is full at its limit of ${limit}` : undefined);
-  const write = { batch, bytes: bytesOf(parents, batch), isBlind: limit === Number.POSITIVE_INFINITY };
+  const write = { batch, bytes: bytesOf(parents, batch), isBlind: limit === Number.POSITIVE_INFINITY, refusals: 0 };
   const call: Put = new WriteCall(write, { clock, source, path, cause }, options);
   const writer = Writer.of<Put, Producer>(source, `puts ${limit} ${waits} ${path}`, () => new Producer(queue, waits));
   const result = writer.submit<PutResult>(call);
@@ -111,7 +111,7 @@ class Producer implements Planner<Put, Capacity> {
     )
       return { calls, operations: [] };
     // A retry stores none of the calls that have arrived since. With ever new ids in it, a batch could lose for ever.
-    const storable = calls.findLastIndex(({ losses }) => losses >= calls[0].losses) + 1;
+    const storable = calls.findLastIndex(({ write }) => write.refusals >= calls[0].write.refusals) + 1;
     const planned = await planPuts(context, batches, capacity, signal, storable);
     if (planned === CONFLICT) return CONFLICT;
     const puts = planned.puts
@@ -140,7 +140,7 @@ class Producer implements Planner<Put, Capacity> {
       answered: stored.length === 0 ? [] : puts.filter(({ result }) => result === 'ignored').map(({ call }) => call),
       operations: stored.length === 0 ? [] : [...planned.guard, ...operationsOf(stored)],
       refused: (error, failed) => {
-        for (const { call } of stored) call.losses++;
+        for (const { call } of stored) call.write.refusals++;
         return repairQueue(context, error, failed, signal);
       },
     };

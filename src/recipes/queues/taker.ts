@@ -106,13 +106,8 @@ const NO_COUNTS: Counts = { guard: [], counts: [] };
 async function planCounts(context: QueueContext, calls: readonly Call[], signal: AbortSignal): Promise<Counts> {
   const { session, parents } = context;
   // A call is alone after a refusal, which the count might have caused.
-  const [
-    {
-      isAlone,
-      write: { attempts },
-    },
-  ] = calls;
-  if (attempts === undefined || isAlone) return NO_COUNTS;
+  const { attempts } = calls[0].write;
+  if (attempts === undefined || calls[0].isAlone) return NO_COUNTS;
   const { peek } = internalsOf(session);
   const read = async (paths: readonly string[]): Promise<(ZnodeData | undefined)[]> =>
     peek ? paths.map(peek) : Promise.all(paths.map((path) => dataAt(session, path, signal).catch(() => undefined)));

@@ -15,7 +15,7 @@ export type UpdateResult = Stored<unknown> | { readonly error: unknown };
 
 /** One write of a value. The calls in a batch can have different codecs, so only data passes between them. */
 export class PendingUpdate implements CallTerms {
-  isBlind: boolean;
+  readonly isBlind: boolean;
   readonly isIncrement: boolean;
   readonly addition: Addition | undefined;
   readonly isAlone: boolean = false;

@@ -1,10 +1,10 @@
 import type { MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
 import { clockOf } from '../../../client/kept/session-state.ts';
-import { GIVE_WAY, type IncrementTerms, textOfTerms } from '../../../tree/increments.ts';
+import { type IncrementTerms, textOfTerms } from '../../../tree/increments.ts';
 import { textOfIncrements } from '../../../tree/sections.ts';
 import { runtimeOf } from '../runtime.ts';
-import type { Increment, Plan } from './plan.ts';
+import type { Increment, Next, Plan } from './plan.ts';
 import type { Round } from './round.ts';
 import type { WriteCall } from './write-call.ts';
 
@@ -38,10 +38,6 @@ class LeaderSupport {
   }
 }
 
-function readFirst(calls: readonly WriteCall[]): undefined {
-  for (const { write } of calls) if (write.addition !== undefined) write.isBlind = false;
-}
-
 /** Calls that add to one number. They must have additions of one format. */
 export class IncrementOf<Call extends WriteCall> implements Increment<Call> {
   /** `name` is that of a map's entry, or empty for a counter. */
@@ -55,7 +51,7 @@ export class IncrementOf<Call extends WriteCall> implements Increment<Call> {
     return calls.length === 1 ? `${amountOf(calls[0])}` : calls.map(amountOf).join();
   }
 
-  /** The terms that leave the same deadline as the calls would in turn. */
+  /** The terms that leave the same deadline as the calls would one by one. */
   get terms(): Omit<IncrementTerms, 'insists'> {
     const { calls } = this;
     let { format, expiry, keepsExpiry } = calls[0].write.addition!;
@@ -71,31 +67,22 @@ export class IncrementOf<Call extends WriteCall> implements Increment<Call> {
     let value = before;
     for (const call of this.calls) call.answer = { value: (value += amountOf(call)) };
   }
-
-  refused(err: number): void {
-    if (err === GIVE_WAY) for (const call of this.calls) call.givesWay = true;
-    else readFirst(this.calls);
-  }
 }
 
 const amountOf = ({ write }: WriteCall): number => write.addition!.amount;
 
-/**
- * Adds increments to a plan whose operations are all in sections. `parent` is that of its markers. Returns undefined if
- * the leader is known to lack increments, so that the calls need a new round.
- */
+/** Adds increments to a plan whose operations are all in sections. `parent` is that of its markers. */
 export function withIncrements<Call extends WriteCall>(
-  { session, calls: waiting }: Round<Call>,
+  { session }: Round<Call>,
   parent: string,
   plan: Plan<Call>,
   increments: readonly IncrementOf<Call>[],
-): Plan<Call> | undefined {
+): Next<Call> {
   const support = runtimeOf(session).one(LeaderSupport);
-  if (support.isLacking) return readFirst(waiting);
+  if (support.isLacking) return 'uncomputed';
   const fields: string[] = [];
   let last: IncrementTerms | undefined;
   for (const { calls, name, amounts, terms } of increments) {
-    // A call gives way only once, so that it cannot starve either.
     const insists = calls[0].givesWay;
     const { format, expiry, keepsExpiry } = terms;
     const isSame =
@@ -103,10 +90,10 @@ export function withIncrements<Call extends WriteCall>(
     fields.push(name, amounts, isSame ? '' : textOfTerms((last = { format, expiry, keepsExpiry, insists })));
   }
   const sentinel: MultiOperation = { type: 'create', path: parent, data: textOfIncrements(fields) };
-  const { calls, sections, operations, applied } = plan;
+  const { calls, mixed, sections, operations, applied } = plan;
   const refused: Plan<Call>['refused'] = (_, failed) => {
     if (failed === sentinel) support.lacked();
-    return readFirst(calls);
+    return 'uncomputed';
   };
-  return { calls, sections, operations: [sentinel, ...operations], applied, refused, increments };
+  return { calls, mixed, sections, operations: [sentinel, ...operations], applied, refused, increments };
 }

@@ -38,7 +38,7 @@ export const turnsLate = ({ judgesLateCalls }: LatePlanner<never>, { works, late
 export function markLate<Call extends WriteCall>(planner: LatePlanner<Call>, call: Call): void {
   const { works, write } = call;
   if (write.addition !== undefined && isOverwritten(works!, planner.pathsOf!(call)[0])) call.works = undefined;
-  else [call.late, write.isBlind] = [works, false];
+  else call.late = works;
 }
 
 /** Throws ENDED_HOLD if a late call must not write. An increment always may, but after another's write it is disowned. */

@@ -2,7 +2,7 @@ import type { MultiOperation, MultiResult } from '../../../api/operations.ts';
 import type { ZabError } from '../../../base/model/errors.ts';
 import type { CONFLICT } from './compare-and-set.ts';
 import type { Conditions, Incarnation } from './exactly-once.ts';
-import type { WriteCall } from './write-call.ts';
+import type { RetryReason, WriteCall } from './write-call.ts';
 
 /**
  * What a recipe has made of some calls: an `answer` in each, and the operations of one transaction. The operations must
@@ -13,6 +13,8 @@ export interface Plan<Call extends WriteCall> extends Pick<Conditions, 'fences' 
   readonly operations: readonly MultiOperation[];
   /** Further calls of a plan made after a sync. Their answers depend on no operation, so they need not wait for any. */
   readonly answered?: readonly Call[];
+  /** Calls that a blind plan leaves out for the reason `mixed`. */
+  readonly mixed?: readonly Call[];
   readonly incarnation?: Incarnation;
   /** A division of the calls and the last operations. The leader can refuse some sections, and apply the others. */
   readonly sections?: readonly Section<Call>[];
@@ -37,11 +39,10 @@ export interface Section<Call> {
   sent?(outcome: Promise<unknown>): void;
 }
 
-/** Calls whose answers the leader computes (increments.ts). One method is called when the transaction is applied. */
+/** Calls whose answers the leader computes (increments.ts). */
 export interface Increment<Call> {
   readonly calls: readonly Call[];
   computed(before: number): void;
-  refused(err: number): void;
 }
 
 /** It has a number instead of an error, whose stack trace would cost more than the retry. */
@@ -58,10 +59,10 @@ export function operationsOf(sections: readonly Pick<Section<never>, 'operations
 }
 
 /**
- * What a round does next. It sends a plan. After CONFLICT it syncs, reads again and asks for a new plan. With undefined
- * it ends, and the pending calls get a new round.
+ * What a round does next. It sends a plan. After CONFLICT it syncs, reads again and asks for a new plan. Otherwise it
+ * ends, and the pending calls get a new round. A reason first changes the state of `round.calls`.
  */
-export type Next<Call extends WriteCall> = Plan<Call> | typeof CONFLICT | undefined;
+export type Next<Call extends WriteCall> = Plan<Call> | typeof CONFLICT | RetryReason | undefined;
 
 /** Calls share a transaction up to about this many bytes. */
 export const SHARED_BYTES = 64 * 1024;

@@ -1,6 +1,5 @@
 import type { KeptSession } from '../../../api/kept-session.ts';
 import type { Session } from '../../../api/session.ts';
-import { Err } from '../../../base/model/codes.ts';
 import { isUnusable } from '../../../client/kept/session-state.ts';
 import { MultiError } from '../../../client/session/results.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
@@ -11,9 +10,9 @@ import { CONFLICT, compareAndSet } from './compare-and-set.ts';
 import type { Lane } from './lane.ts';
 import { markLate, recordCalls, turnsLate } from './late-writes.ts';
 import type { Latency } from './latency.ts';
-import type { Next, Plan, Refusal } from './plan.ts';
-import { PlanTransaction, type TransactionTerms } from './transaction.ts';
-import type { WriteCall } from './write-call.ts';
+import type { Next, Plan } from './plan.ts';
+import { CONFLICTS, PlanTransaction, type TransactionTerms } from './transaction.ts';
+import type { RetryReason, WriteCall } from './write-call.ts';
 import { occupiedQueues, WriteTurn } from './write-turn.ts';
 
 /*
@@ -27,9 +26,6 @@ import { occupiedQueues, WriteTurn } from './write-turn.ts';
 
 /** The most calls in one transaction. Their functions run without yielding. */
 const MAX_CALLS = 4096;
-
-/** The errors of an outdated read. After any other, the calls of a section are tried alone to find the one at fault. */
-const CONFLICTS: readonly number[] = [Err.badVersion, Err.noNode, Err.nodeExists];
 
 /** The part of a recipe that plans its writes. `State` is what it reads first. */
 export interface Planner<Call extends WriteCall, State = unknown> extends TransactionTerms {
@@ -88,7 +84,7 @@ export class Round<Call extends WriteCall> {
   #sending: (() => void) | undefined;
 
   constructor(host: RoundHost<Call>, lanes: readonly Lane<Call>[], isOptimistic: boolean) {
-    this.isBlind = lanes[0].first?.write.isBlind === true;
+    this.isBlind = lanes[0].first?.isBlind === true;
     this.isOptimistic = isOptimistic;
     this.lanes = new Set(lanes);
     this.#host = host;
@@ -124,8 +120,8 @@ export class Round<Call extends WriteCall> {
       // The end of the session concerns every call of the lanes.
       if (this.calls.length > 0 && isUnusable(this.session)) this.calls = [];
       // The refusal of several calls is no fault of all, so each is then tried alone.
-      if (isRefusal(error) && this.calls.length > 1) for (const call of this.calls) call.isAlone = true;
-      else if (needsAdvance(this.calls[0], error)) this.calls[0].isAlone = this.calls[0].isAnnounced = true;
+      if (isRefusal(error) && this.calls.length > 1) retryAll(this.calls, 'suspect');
+      else if (needsAdvance(this.calls[0], error)) this.calls[0].retry('full');
       else this.#fail(this.calls.length > 0 ? this.calls : [...this.lanes].flatMap((lane) => lane.items()), error);
     }
   }
@@ -225,12 +221,13 @@ export class Round<Call extends WriteCall> {
     const isSample = (typeof next === 'object' && next.operations.length > 0) || planned.some(({ isOver }) => isOver);
     while (typeof next === 'object') next = await this.#send(next);
     if (isSample) this.#host.latency.add(clock.now() - this.startedAt);
-    return next;
+    return typeof next === 'string' ? retryAll(this.calls, next) : next;
   }
 
   async #send(plan: Plan<Call>): Promise<Next<Call>> {
     const { calls, operations } = plan;
     this.calls = calls;
+    if (plan.mixed !== undefined) retryAll(plan.mixed, 'mixed');
     // The other answers can depend on a call that was cancelled during the planning.
     if (calls.some(({ isOver }) => isOver)) return undefined;
     if (operations.length > 0 || calls.some(({ fence }) => fence !== undefined)) {
@@ -252,7 +249,7 @@ export class Round<Call extends WriteCall> {
           error instanceof MultiError ? operations[error.results.findIndex(Boolean)] : undefined,
         );
       }
-      if (transaction.isPartial) return this.#settlePartly(plan, transaction.refusals);
+      if (transaction.leftOut.length > 0) return this.#settlePartly(plan, transaction);
     }
     for (const call of calls) call.settle();
     // The callers' next calls would otherwise wait for this round where they have its keys, and miss the shared one.
@@ -261,15 +258,10 @@ export class Round<Call extends WriteCall> {
   }
 
   /** The retry needs no sync, because the write that caused a conflict precedes the transaction. */
-  #settlePartly(plan: Plan<Call>, refusals: readonly Refusal<Call>[]): Next<Call> | Promise<Next<Call>> {
+  #settlePartly(plan: Plan<Call>, { leftOut, refusals }: PlanTransaction<Call>): Next<Call> | Promise<Next<Call>> {
     for (const call of plan.calls) if (call.mayBeApplied) call.settle();
     this.calls = plan.calls.filter(({ mayBeApplied }) => !mayBeApplied);
-    for (const { section, err } of refusals) {
-      for (const call of section.calls) {
-        call.losses++;
-        call.isAlone ||= !CONFLICTS.includes(err);
-      }
-    }
+    for (const { calls, reason } of leftOut) retryAll(calls, reason);
     return plan.partlyRefused?.(refusals.filter(({ err }) => CONFLICTS.includes(err)));
   }
 
@@ -284,9 +276,9 @@ export class Round<Call extends WriteCall> {
         if (calls[0]?.isAlone) return calls;
         if (turnsLate(this.#planner, call)) markLate(this.#planner, call);
         if (calls.length >= limit || (call.isAlone && calls.length > 0)) break;
-        if (this.isBlind && !call.write.isBlind) {
+        if (this.isBlind && !call.isBlind) {
           // Increments join the round of an update behind them, which would otherwise wait for theirs.
-          if (calls[start]?.write.addition !== undefined) calls.splice(start)[0].write.isBlind = false;
+          if (calls[start]?.write.addition !== undefined) calls.splice(start)[0].retry('mixed');
           break;
         }
         if (this.#host.latency.isTooLate(call.wait, now)) this.#host.withdraw(call);
@@ -301,9 +293,13 @@ export class Round<Call extends WriteCall> {
   }
 }
 
+function retryAll(calls: readonly WriteCall[], reason: RetryReason): undefined {
+  for (const call of calls) call.retry(reason);
+}
+
 /** Whether a call that was refused for space can be repeated on the account of its job. */
 const needsAdvance = (call: WriteCall | undefined, error: unknown): boolean =>
-  call?.payer !== undefined && !call.isAnnounced && isRefusal(error) && hasCode(error, 'QUOTA_EXCEEDED');
+  call?.payer !== undefined && call.state !== 'announced' && isRefusal(error) && hasCode(error, 'QUOTA_EXCEEDED');
 
 /** Rejects a call whose check fails, or whose fence is known to have ended. */
 function mayWrite(call: WriteCall, session: Session): boolean {

@@ -1,11 +1,13 @@
 import type Long from 'long';
 import type { MultiResult } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
+import { Err } from '../../../base/model/codes.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { assert } from '../../../base/util/assert.ts';
 import { isLive } from '../../../client/kept/session-state.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
+import { GIVE_WAY } from '../../../tree/increments.ts';
 import type { Verdict } from '../../../tree/sections.ts';
 import { refusal } from '../errors.ts';
 import { isRefusal } from '../retry.ts';
@@ -14,7 +16,7 @@ import { exactlyOnce } from './exactly-once.ts';
 import { turnsLate } from './late-writes.ts';
 import type { MarkerLocation } from './markers.ts';
 import type { Plan, Refusal, Section } from './plan.ts';
-import type { TransactionState, WriteCall } from './write-call.ts';
+import type { RetryReason, TransactionState, WriteCall } from './write-call.ts';
 
 /*
  * A transaction sends one plan, and its state only moves forward:
@@ -36,6 +38,9 @@ const SUCCESSORS: Readonly<Record<TransactionState, readonly TransactionState[]>
   lost: [],
 };
 
+/** The errors of an outdated read. After any other, the calls of a section are tried alone to find the one at fault. */
+export const CONFLICTS: readonly number[] = [Err.badVersion, Err.noNode, Err.nodeExists];
+
 export interface TransactionTerms {
   readonly clock: Clock;
   /** Without markers a lost reply fails the calls, and a plan can have neither fences nor sections. */
@@ -45,11 +50,11 @@ export interface TransactionTerms {
 }
 
 export class PlanTransaction<Call extends WriteCall> {
-  /** Resolves when the transaction is applied, apart from {@link refusals}. */
+  /** Resolves when the transaction is applied, apart from {@link leftOut}. */
   readonly outcome: Promise<void>;
   refusals: readonly Refusal<Call>[] = [];
-  /** Whether a section or an increment was refused. */
-  isPartial = false;
+  /** The calls of each section and increment that was refused, and why. */
+  readonly leftOut: { readonly calls: readonly Call[]; readonly reason: RetryReason }[] = [];
   results: readonly MultiResult[] = [];
   /** Set once it is applied, if any of its calls belongs to work. */
   zxid: Long | undefined;
@@ -112,7 +117,7 @@ export class PlanTransaction<Call extends WriteCall> {
       verifyPlan?.();
     };
     const lengths = sections.map((section) => section.operations.length);
-    const payer = calls[0]?.isAnnounced ? calls[0].payer : undefined;
+    const payer = calls[0]?.state === 'announced' ? calls[0].payer : undefined;
     const increments = plan.increments?.length;
     const applied = calls.some(({ works }) => works !== undefined)
       ? (zxid?: Long) => void (this.zxid = zxid)
@@ -136,20 +141,18 @@ export class PlanTransaction<Call extends WriteCall> {
       failed: sections[section].operations[operation],
       err,
     }));
-    for (const { section } of this.refusals) this.#leave(section.calls);
+    for (const { section, err } of this.refusals)
+      this.#leave(section.calls, CONFLICTS.includes(err) ? 'conflict' : 'suspect');
     for (let at = 0; at < increments.length; at++) {
       const count = counts[at];
       if (typeof count === 'number') increments[at].computed(count);
-      else {
-        this.#leave(increments[at].calls);
-        increments[at].refused(count.err);
-      }
+      else this.#leave(increments[at].calls, count.err === GIVE_WAY ? 'overtaking' : 'uncomputed');
     }
   }
 
   /** These calls were certainly not applied. */
-  #leave(calls: readonly Call[]): void {
-    this.isPartial = true;
+  #leave(calls: readonly Call[], reason: RetryReason): void {
+    this.leftOut.push({ calls, reason });
     for (const call of calls) call.transaction = undefined;
   }
 

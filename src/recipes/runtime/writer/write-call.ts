@@ -10,6 +10,40 @@ import { countWrite, type Fence, fencedError, fenceOf, type WriteOptions, worksO
 import type { Key } from './lane.ts';
 import type { PendingWrites } from './pending-writes.ts';
 
+/*
+ * How a call is retried. Its *state* says how much it shares with other calls, and only moves down this list:
+ *
+ * - `shared`: it joins the optimistic rounds of other keys, if its planner mixes keys. Nearly every call ends here.
+ * - `contended`: other sessions write the same znodes. Its lane has a round of its own, in which it takes turns with
+ *   them, so that a session near the leader cannot starve it.
+ * - `alone`: it shares its transaction with no other call, even of its key, so a refusal is its own and fails it.
+ * - `announced`: it is alone, and the leader is told which job pays for it (client/session/announcements.ts).
+ *
+ * In each state a call is *blind* if it depends on no read, like a plain `set`. A blind call takes no turns. It can
+ * become a reading one, but not the reverse.
+ */
+const STATES = ['shared', 'contended', 'alone', 'announced'] as const;
+export type CallState = (typeof STATES)[number];
+
+/** The reasons for a retry, and what each makes of a call. Nothing else changes its state. */
+const SUCCESSORS = {
+  /** Its section has depended on an outdated read. The call moves only after `MAX_LOSSES` of these. */
+  conflict: 'contended',
+  /** Its increment would have passed sessions that wait for their turns. */
+  overtaking: 'contended',
+  /** It might have caused a refusal that is no conflict. */
+  suspect: 'alone',
+  /** It was refused for space, and belongs to a job. */
+  full: 'announced',
+  /** The leader has not computed an increment. A call without one stays as it is. */
+  uncomputed: 'reading',
+  /** Calls of another kind follow it, and one reading round takes them all. */
+  mixed: 'reading',
+} as const;
+export type RetryReason = keyof typeof SUCCESSORS;
+
+const MAX_LOSSES = 8;
+
 /** What a call returns or throws. */
 export type Answer = { readonly value: unknown } | { readonly error: unknown };
 
@@ -26,10 +60,10 @@ export interface Addition extends Omit<IncrementTerms, 'insists'> {
 /** What the writer needs to know to schedule a call. */
 export interface CallTerms {
   readonly key?: Key;
-  /** Whether the call normally depends on no read. */
-  isBlind?: boolean;
+  /** Whether the call starts as a blind one. */
+  readonly isBlind?: boolean;
   readonly addition?: Addition | undefined;
-  /** Whether the call needs a transaction of its own. */
+  /** Whether the call starts in the state `alone`. */
   readonly isAlone?: boolean;
   /** The size of its data, if that is known. */
   readonly bytes?: number;
@@ -49,17 +83,11 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   late: Works | undefined;
   /** Set if the current plan of a late call must not count as a write of its work. */
   isDisowned = false;
-  /** The path of the claim of the job that makes the call, and whether the leader is told of that. */
+  /** The path of the claim of the job that makes the call. */
   readonly payer: string | undefined;
-  isAnnounced = false;
   /** The key of its lane. */
   key: Key;
-  isAlone: boolean;
   isOver = false;
-  /** How often the leader has refused its section. */
-  losses = 0;
-  /** Set once the leader has refused its increment for the sake of the sessions that wait for their turns. */
-  givesWay = false;
   previous: this | undefined;
   next: this | undefined;
   chain: object | undefined;
@@ -72,6 +100,9 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   /** What the writer releases when the call has settled: its memory, and a shutdown that waits for it. */
   counted: PendingWrites | undefined;
   finished: (() => void) | undefined;
+  #state: CallState;
+  #isBlind: boolean;
+  #losses = 0;
   readonly #subject: WaitSubject;
   readonly #timeout: number | undefined;
   #signal: AbortSignal | undefined;
@@ -90,7 +121,8 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     this.works = write.isBackground ? undefined : worksOf(this.fence);
     this.payer = write.isBackground ? undefined : (this.fence?.payer ?? currentPayer()?.path);
     this.key = write.key;
-    this.isAlone = write.isAlone === true;
+    this.#state = write.isAlone ? 'alone' : 'shared';
+    this.#isBlind = write.isBlind === true;
     this.#subject = subject;
     this.#signal = options?.signal;
     this.#timeout = options?.timeout;
@@ -98,6 +130,33 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
       this.#resolve = resolve;
       this.#reject = reject;
     });
+  }
+
+  get state(): CallState {
+    return this.#state;
+  }
+
+  /** A late call is never blind, because its planner must judge what it replaces. */
+  get isBlind(): boolean {
+    return this.#isBlind && this.late === undefined;
+  }
+
+  get isAlone(): boolean {
+    return this.#state === 'alone' || this.#state === 'announced';
+  }
+
+  /** Whether it is an increment that lets the waiting sessions pass and then insists, so that neither side starves. */
+  get givesWay(): boolean {
+    return this.#state !== 'shared' && this.write.addition !== undefined;
+  }
+
+  /** Decides how the call is tried next. Only a round calls this. */
+  retry(reason: RetryReason): void {
+    if (reason === 'conflict' && ++this.#losses < MAX_LOSSES) return;
+    if (reason === 'uncomputed' && this.write.addition === undefined) return;
+    const next = SUCCESSORS[reason];
+    if (next === 'reading') this.#isBlind = false;
+    else if (STATES.indexOf(next) > STATES.indexOf(this.#state)) this.#state = next;
   }
 
   get bytes(): number {

@@ -21,15 +21,13 @@ import type { WriteCall } from './write-call.ts';
  * - A *lane* holds the pending calls of one key, in order. Keys with a single blind call use a *common* lane instead.
  * - A *round* takes some lanes, and tries to apply their first calls in one transaction (round.ts). Calls that arrive
  *   during that transaction share the next.
- * - A call is *blind* if it depends on no read, like a plain `set`. Blind lanes and *reading* lanes get separate
+ * - The first call of a lane decides which round it gets (write-call.ts). Blind lanes and *reading* lanes get separate
  *   rounds, so that blind calls wait for no read.
  * - An *optimistic* round can have many lanes. It makes one attempt, without waiting for other sessions. Calls that do
  *   not depend on each other get separate *sections*, and those of a refused section join the next round.
  * - A lane is *apart* if it needs a round of its own, which retries after a conflict and, if it reads, takes turns with
  *   other sessions. That applies to a contended lane, so that it delays no other, to the lanes of a planner that does
- *   not mix keys, and to a lane whose first call is alone.
- * - A call is *alone* if it shares its transaction with no other call, even of its key. When a shared transaction is
- *   refused, each of its calls is tried alone, so that only the call at fault fails.
+ *   not mix keys, and to a lane whose first call is not `shared`.
  *
  * A lane is in at most one round at a time, which keeps the calls of a key in order. If `set(k, 1)` and `set(k, 2)`
  * were in concurrent rounds, the first could meet a conflict and be retried after the second, and `k` would end as 1.
@@ -46,8 +44,6 @@ const MAX_OPTIMISTIC = 32;
 const PIPELINE = 4;
 /** The most keys with which a round starts. */
 const MAX_WIDTH = 128;
-/** A call whose section was refused this often takes turns, so that a session near the leader cannot starve it. */
-const MAX_LOSSES = 8;
 
 export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planner<Call>> implements RoundHost<Call> {
   readonly planner: Plans;
@@ -179,9 +175,8 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     lane.round = undefined;
     if (lane instanceof CommonLane) return this.#dissolve(lane);
     if (first === undefined) return void this.lanes.delete(lane.key);
-    const isContended = lane.isContended || first.givesWay || first.losses >= MAX_LOSSES;
-    const isApart = first.isAlone || isContended || !this.planner.mixesKeys;
-    this.#ready[isApart ? 'apart' : first.write.isBlind ? 'blind' : 'reading'].add(lane);
+    const isApart = first.state !== 'shared' || lane.isContended || !this.planner.mixesKeys;
+    this.#ready[isApart ? 'apart' : first.isBlind ? 'blind' : 'reading'].add(lane);
     this.#schedule();
   }
 
@@ -189,7 +184,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     const { key } = call;
     const known = this.lanes.get(key);
     this.#withdrawn.delete(call);
-    if (known === undefined && call.write.isBlind && !call.isAlone && this.planner.mixesKeys) return this.#share(call);
+    if (known === undefined && call.isBlind && !call.isAlone && this.planner.mixesKeys) return this.#share(call);
     const lane = known === undefined || known instanceof CommonLane ? this.#separate(key, known) : known;
     lane.add(call);
     if (lane.chain === undefined && lane.round === undefined) this.release(lane);
