@@ -1,9 +1,11 @@
+import type Long from 'long';
 import { CreateFlag, Err, Op, Perms } from '../base/model/codes.ts';
 import { keyOf, turnOf } from '../base/model/map-keys.ts';
 import { NUMBER_FORMATS, type NumberFormat } from '../base/model/number-formats.ts';
 import { deadlineIn, EXPIRY_PREFIX, TURNS } from '../base/model/recipe-names.ts';
-import type { Acl, CreateRequest, MultiOp } from '../base/model/records.ts';
+import type { Acl, CreateRequest, MultiOp, TxnBody } from '../base/model/records.ts';
 import { type Octets, octetsFromText } from '../base/util/bytes.ts';
+import type { MultiParts } from './multi-parts.ts';
 import type { Outstanding, PendingZnode } from './outstanding.ts';
 import { inner, parentOf } from './paths.ts';
 import type { PendingTree } from './pending-tree.ts';
@@ -45,28 +47,25 @@ function termsIn(text: string): IncrementTerms | undefined {
   );
 }
 
-/** The request that has the increments, as the leader sees it. */
+/** The request that has the increments, as the preparer sees it. */
 export interface IncrementContext {
-  readonly out: Outstanding;
+  readonly parts: MultiParts;
   readonly pending: PendingTree;
-  readonly marker: string;
-  /** The creation of the marker's parent, which has the sender's default ACL. */
-  readonly sentinel: CreateRequest;
-  readonly count: number;
+  readonly session: Long;
+  readonly zxid: Long;
   /** The leader's wall clock, in ms. */
   readonly time: number;
   /** How many more bytes the transaction can have than its request. */
   readonly room: { bytes: number };
-  mayRead(znode: PendingZnode): boolean;
-  /** Prepares the write of a znode that has been found, and returns the error number. */
-  setData(znode: PendingZnode, data: Octets): number;
-  /** Prepares all of the operations or none, and returns the error number. */
-  writeAll(ops: readonly MultiOp[]): number;
+  allows(znode: PendingZnode, perm: number): boolean;
+  /** Prepares the write of a znode that has been found. It changes nothing if it fails, so it needs no rollback. */
+  setData(znode: PendingZnode, data: Octets): TxnBody;
 }
 
 /** Computes the increments of one request. The parent of its marker is a counter, or the `.map` znode of a map. */
 export class Increments {
   readonly #context: IncrementContext;
+  readonly #out: Outstanding;
   readonly #home: string;
   readonly #entries: string;
   readonly #isCommonQueueOccupied: boolean;
@@ -75,11 +74,18 @@ export class Increments {
   readonly #aclBytes: number;
   #terms: IncrementTerms | undefined;
 
-  constructor(context: IncrementContext) {
-    const { out, pending, sentinel, count } = context;
+  /** `sentinel` creates the parent of `marker`, and has the sender's default ACL. The writes are added to `txns`. */
+  constructor(
+    context: IncrementContext,
+    private readonly marker: string,
+    private readonly sentinel: CreateRequest,
+    count: number,
+    private readonly txns: TxnBody[],
+  ) {
+    const out = (this.#out = context.parts.out);
     const home = inner(sentinel.path);
     const names =
-      out.find(home)!.children > CHILDREN_PER_LOOKUP * count ? undefined : pending.getChildren(sentinel.path);
+      out.find(home)!.children > CHILDREN_PER_LOOKUP * count ? undefined : context.pending.getChildren(sentinel.path);
     const mayHave = (prefix: string): boolean => names?.some((name) => name.startsWith(prefix)) ?? true;
     this.#context = context;
     this.#home = home;
@@ -95,17 +101,17 @@ export class Increments {
    * the previous terms.
    */
   prepare(name: string, amounts: string, text: string): Count {
-    const { out, time } = this.#context;
+    const out = this.#out;
     const terms = text === '' ? this.#terms : (this.#terms = termsIn(text));
     if (terms === undefined) return { err: Err.badArguments };
     if (!terms.insists && this.#mustGiveWay(name)) return { err: GIVE_WAY };
-    const path = name === '' ? this.#context.sentinel.path : this.#entries + name;
-    if (path === this.#context.marker) return { err: Err.badArguments };
+    const path = name === '' ? this.sentinel.path : this.#entries + name;
+    if (path === this.marker) return { err: Err.badArguments };
     const entry = out.find(inner(path));
     if (entry !== null && !this.#mayReveal(entry)) return { err: Err.noAuth };
     const expiry = name !== '' && this.#mayHaveExpiries ? out.find(this.#expiryOf(name)) : null;
     const deadline = deadlineOf(entry, expiry);
-    const isLive = entry !== null && time < deadline;
+    const isLive = entry !== null && this.#context.time < deadline;
     const before = isLive ? numberIn(entry, terms.format) : 0;
     if (before === undefined) return { err: Err.marshallingError };
     const sum = sumOf(before, amounts, terms.format);
@@ -127,7 +133,8 @@ export class Increments {
   }
 
   #setData(entry: PendingZnode, data: Octets): number {
-    return this.#takeRoom(sizeOf(entry.path)) ? this.#context.setData(entry, data) : Err.badArguments;
+    if (!this.#takeRoom(sizeOf(entry.path))) return Err.badArguments;
+    return this.#context.allows(entry, Perms.WRITE) ? this.#keep([this.#context.setData(entry, data)]) : Err.noAuth;
   }
 
   #writeAll(put: MultiOp, expiryPath: string, expiry: PendingZnode | null, lifetime: string | undefined): number {
@@ -136,7 +143,14 @@ export class Increments {
     else if (expiry !== null) ops.push({ op: Op.delete, path: expiryPath, version: -1 });
     let bytes = lifetime?.length ?? 0;
     for (const { op, path } of ops) bytes += sizeOf(path) + (op === Op.create ? this.#aclBytes : 0);
-    return this.#takeRoom(bytes) ? this.#context.writeAll(ops) : Err.badArguments;
+    return this.#takeRoom(bytes) ? this.#keep(this.#context.parts.all(ops, this.#context.session)) : Err.badArguments;
+  }
+
+  /** Adds all of these writes or none, and returns the error number. */
+  #keep(writes: readonly TxnBody[]): number {
+    for (const txn of writes) if (txn.type === Op.error) return txn.err;
+    for (const txn of writes) this.txns.push(txn);
+    return Err.ok;
   }
 
   #mustGiveWay(name: string): boolean {
@@ -144,21 +158,21 @@ export class Increments {
   }
 
   #isOccupied(turn: string): boolean {
-    return (this.#context.out.find(`${this.#home}/${TURNS}${turn}`)?.children ?? 0) > 0;
+    return (this.#out.find(`${this.#home}/${TURNS}${turn}`)?.children ?? 0) > 0;
   }
 
   /** The value is returned in the marker, so whoever can read the marker must be able to read the znode too. */
   #mayReveal(znode: PendingZnode): boolean {
-    const { out, marker } = this.#context;
+    const out = this.#out;
     if ((out.worldPerms(znode) & Perms.READ) !== 0) return true;
-    const [readers, ofMarker] = [znode, out.find(marker)!].map((one) => out.acl(one).filter(grantsRead));
+    const [readers, ofMarker] = [znode, out.find(this.marker)!].map((one) => out.acl(one).filter(grantsRead));
     const isShared = (own: Acl): boolean => readers.some(({ scheme, id }) => scheme === own.scheme && id === own.id);
-    return this.#context.mayRead(znode) && ofMarker.every(isShared);
+    return this.#context.allows(znode, Perms.READ) && ofMarker.every(isShared);
   }
 
   #put(path: string, znode: PendingZnode | null, data: Octets): MultiOp {
     if (znode !== null) return { op: Op.setData, path, data, version: -1 };
-    return { op: Op.create, path, data, acl: this.#context.sentinel.acl, flags: CreateFlag.persistent, ttl: 0 };
+    return { op: Op.create, path, data, acl: this.sentinel.acl, flags: CreateFlag.persistent, ttl: 0 };
   }
 
   /** `bytes` excludes the number itself. */

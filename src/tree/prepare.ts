@@ -6,7 +6,6 @@ import {
   type CreateTxn,
   type DeleteContainerRequest,
   type DeleteRequest,
-  type ErrorTxn,
   type Id,
   isMultiOp,
   type LeaderRequest,
@@ -15,7 +14,6 @@ import {
   type ReconfigRequest,
   type SetAclRequest,
   type SetDataRequest,
-  type SetDataTxn,
   type Txn,
   type TxnBody,
 } from '../base/model/records.ts';
@@ -23,7 +21,6 @@ import { compareZxid } from '../base/model/zxid.ts';
 import { assert } from '../base/util/assert.ts';
 import { allocBytes, type Octets, octetsFromText, readUtf8, writeUtf8 } from '../base/util/bytes.ts';
 import { Fifo } from '../base/util/fifo.ts';
-import { keepShape } from '../base/util/keep-shape.ts';
 import { LongMap } from '../base/util/long-map.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
@@ -31,7 +28,8 @@ import type { Creation } from './budget/bookkeeping.ts';
 import { isNeededToFree } from './budget/bookkeeping.ts';
 import { listOf } from './closed-paths.ts';
 import { GrowthLimit } from './growth-limit.ts';
-import { Increments } from './increments.ts';
+import type { IncrementContext } from './increments.ts';
+import { MultiParts } from './multi-parts.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
 import {
   CONFIG_PATH,
@@ -45,19 +43,12 @@ import {
   sequenceSuffix,
 } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
+import { prepareSections } from './prepare-sections.ts';
 import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, PreparedTxn } from './prepared-txn.ts';
-import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
-import type { ProcedureRunner, Write } from './procedure-runner.ts';
+import { type ProcedureCall, parseCall } from './procedure-call.ts';
+import { type ProcedureRunner, prepareCall } from './procedure-runner.ts';
 import { ProposedUsage, QUOTA_SLACK } from './proposed-usage.ts';
-import {
-  type Count,
-  FIELDS,
-  type SectionRefusal,
-  type Sections,
-  SKIPPED,
-  sectionsOf,
-  textOfVerdict,
-} from './sections.ts';
+import { sectionsOf } from './sections.ts';
 import {
   AVERSION,
   CVERSION,
@@ -162,6 +153,7 @@ export class Preparer {
   readonly #procedures: ProcedureRunner | null;
   readonly #reconfigure: Reconfigure | null;
   readonly #pending: PendingTree;
+  readonly #parts: MultiParts;
   /**
    * Sessions whose state will differ from the tree's. `#sessionQueue` holds the same in the order
    * of the transactions.
@@ -179,12 +171,6 @@ export class Preparer {
   #zxid: Long;
   #time = 0;
   #err = 0;
-  /** Whether the parts of the current multi have been rolled back. */
-  #hasPartFailed = false;
-  /** Whether a multi is being prepared, and which of its parts adds the most bytes. */
-  #isInMulti = false;
-  #largestPart = 0;
-  #largestGrowth = 0;
 
   constructor(tree: ZnodeTree, options: PrepareOptions = {}) {
     this.#tree = tree;
@@ -201,6 +187,8 @@ export class Preparer {
     this.#out = new Outstanding(tree, this.#digest);
     this.#limit = options.budget ? new GrowthLimit(tree, this.#out, options.budget) : null;
     this.#pending = new PendingTree(tree, this.#out);
+    const preparePart = (op: MultiOp): TxnBody => this.#multiPart(op) ?? { type: Op.error, err: this.#err };
+    this.#parts = new MultiParts(this.#out, this.#usage, this.#limit, preparePart);
     this.#zxid = this.#session = tree.lastZxid;
   }
 
@@ -335,9 +323,9 @@ export class Preparer {
     );
   }
 
-  /** Whether a request of one operation exceeds the memory budget. A multi is judged by {@link #endParts}. */
+  /** Whether a request of one operation exceeds the memory budget. A multi is judged when it ends. */
   #isOverBudget(): boolean {
-    return !this.#isInMulti && this.#limit?.admit(this.#session) === false;
+    return !this.#parts.isOpen && this.#limit?.admit(this.#session) === false;
   }
 
   // ---- operations ----
@@ -528,10 +516,6 @@ export class Preparer {
 
   // ---- multi ----
 
-  /**
-   * All parts or none. A failed multi is a transaction too: the parts before the failure stay, the
-   * failed one and those after it become errors (docs/internals/protocol/transactions.md).
-   */
   #multi(record: MultiRequest): TxnBody {
     let size = 0;
     for (const op of record.ops) {
@@ -549,146 +533,30 @@ export class Preparer {
       this.#out.find(ops[0].path)?.isOwnedBy(this.#session) &&
       this.#limit?.holdBack(sections.verdictBytes) !== false
     )
-      return { type: Op.multi, txns: this.#sections(ops, sections) };
+      return { type: Op.multi, txns: prepareSections(this.#context(), ops, sections) };
     const call = this.#procedures === null || ops.length === 0 ? null : parseCall(record);
-    return { type: Op.multi, txns: call === null ? this.#parts(ops) : this.#call(call, this.#procedures!) };
+    return { type: Op.multi, txns: call === null ? this.#parts.all(ops, this.#session) : this.#call(call) };
   }
 
-  #parts(ops: readonly MultiOp[]): TxnBody[] {
-    const txns: TxnBody[] = [];
-    this.#beginParts();
-    for (const op of ops) txns.push(this.#nextPart(op, txns.length));
-    this.#endParts(txns);
-    return txns;
-  }
-
-  /** Prepares the head and then each section as if it were a multi of its own (sections.ts). */
-  #sections(ops: readonly MultiOp[], { lengths, headLength, sentinel, fields }: Sections): TxnBody[] {
-    const txns = this.#parts(ops.slice(0, sentinel ? headLength - 1 : headLength));
-    if (this.#hasPartFailed) return ops.map((_, i) => txns[i] ?? { type: Op.error, err: Err.runtimeInconsistency });
-    if (sentinel) txns.push(SKIPPED);
-    const refusals: SectionRefusal[] = [];
-    for (let section = 0; section < lengths.length; section++) {
-      const own = this.#parts(ops.slice(txns.length, txns.length + lengths[section]));
-      if (this.#hasPartFailed) {
-        const operation = own.findIndex(({ type }) => type === Op.error);
-        refusals.push({ section, operation, err: (own[operation] as ErrorTxn).err });
-      }
-      for (const txn of own) txns.push(this.#hasPartFailed ? SKIPPED : txn);
-    }
-    const counts = sentinel ? this.#increments(ops[0].path, sentinel, fields, txns) : [];
-    const verdict = textOfVerdict({ refusals, counts });
-    if (verdict !== '') txns[0] = this.#appended(txns[0] as SetDataTxn, verdict);
-    return txns;
-  }
-
-  /** Prepares each increment like a section, and adds its writes to `txns`. */
-  #increments(marker: string, sentinel: CreateRequest, fields: readonly string[], txns: TxnBody[]): Count[] {
-    const increments = new Increments({
-      out: this.#out,
+  #context(): IncrementContext {
+    return {
+      parts: this.#parts,
       pending: this.#pending,
-      marker,
-      sentinel,
-      count: fields.length / FIELDS,
+      session: this.#session,
+      zxid: this.#zxid,
       time: this.#time,
       room: this.#room,
-      mayRead: (znode) => this.#allowed(znode, Perms.READ),
-      // One operation changes nothing before it fails, so it needs no rollback.
-      setData: (znode, data) => {
-        if (!this.#allowed(znode, Perms.WRITE)) return Err.noAuth;
-        const txn = this.#setDataOf(znode, data, -1);
-        if (txn === null) return this.#err;
-        txns.push(txn);
-        return Err.ok;
-      },
-      writeAll: (ops) => {
-        const own = this.#parts(ops);
-        for (const txn of own) if (txn.type === Op.error) return txn.err;
-        for (const txn of own) txns.push(txn);
-        return Err.ok;
-      },
-    });
-    keepShape(this, increments);
-    const counts: Count[] = [];
-    for (let at = 0; at < fields.length; at += FIELDS)
-      counts.push(increments.prepare(fields[at], fields[at + 1], fields[at + 2]));
-    return counts;
+      allows: (znode, perm) => this.#allowed(znode, perm),
+      setData: (znode, data) => this.#setDataOf(znode, data, -1) ?? { type: Op.error, err: this.#err },
+    };
   }
 
-  /** Adds a verdict to the write of a marker. No limit can refuse it, because the other sections are already applied. */
-  #appended({ path, data: manifest, version }: SetDataTxn, verdict: string): SetDataTxn {
-    const change = this.#out.find(path)!;
-    const data = (manifest + verdict) as Octets;
-    this.#limit?.dataSet(change, data);
-    this.#usage?.add(this.#zxid, path, verdict.length, 0);
-    change.data = data;
-    this.#out.redigest(change);
-    return new PreparedSetData(path, data, version);
-  }
-
-  #beginParts(): void {
-    this.#usage?.keep();
-    this.#hasPartFailed = false;
-    this.#isInMulti = true;
-    this.#largestPart = 0;
-    this.#largestGrowth = 0;
-    this.#out.beginMulti();
-  }
-
-  /** If the parts together exceed the memory budget, the one that adds the most fails. */
-  #endParts(txns: TxnBody[]): void {
-    if (this.#limit?.admit(this.#session) === false) {
-      this.#discardParts();
-      txns.fill({ type: Op.error, err: Err.runtimeInconsistency }, this.#largestPart);
-      txns[this.#largestPart] = { type: Op.error, err: Err.quotaExceeded };
-    }
-    this.#isInMulti = false;
-    this.#out.endMulti();
-  }
-
-  #nextPart(op: MultiOp, part: number): TxnBody {
-    if (this.#hasPartFailed) return { type: Op.error, err: Err.runtimeInconsistency };
-    const before = this.#limit?.growth ?? 0;
-    const body = this.#multiPart(op);
-    const growth = (this.#limit?.growth ?? 0) - before;
-    if (growth > this.#largestGrowth) {
-      this.#largestGrowth = growth;
-      this.#largestPart = part;
-    }
-    if (body === null) this.#discardParts();
-    return body ?? { type: Op.error, err: this.#err };
-  }
-
-  #discardParts(): void {
-    if (this.#hasPartFailed) return;
-    this.#hasPartFailed = true;
-    this.#out.rollBack();
-    this.#usage?.rollBack();
-    this.#limit?.rollBack();
-  }
-
-  /** A procedure's response, followed by its writes and the operations that it returns. */
-  #call(call: ProcedureCall, procedures: ProcedureRunner): TxnBody[] {
+  #call(call: ProcedureCall): TxnBody[] {
     if (!this.#sessionOk()) return [{ type: Op.error, err: Err.sessionExpired }];
     const requester = { session: this.#session, identities: this.#auth, time: this.#time };
-    const ops: MultiOp[] = [];
-    const txns: TxnBody[] = [];
-    const write: Write = (op) => {
-      const txn = this.#nextPart(op, txns.length);
-      ops.push(op);
-      txns.push(txn);
-      return txn.type === Op.error ? txn.err : (txn as CreateTxn).path;
-    };
-    this.#beginParts();
-    const outcome = procedures.run(call, requester, this.#pending, write);
-    if (outcome.err !== undefined) this.#discardParts();
-    this.#endParts(txns);
-    if (outcome.err !== undefined) return [responseTxn(outcome.answer), { type: Op.error, err: outcome.err }];
-    const at = txns.findIndex(({ type }) => type === Op.error);
-    if (at === -1) return [responseTxn(outcome.answer), ...txns];
-    const { path, op } = ops[at];
-    const isCreate = op !== Op.delete && op !== Op.setData && op !== Op.check;
-    return [responseTxn(JSON.stringify({ refused: { path, isCreate } })), ...txns];
+    return prepareCall(this.#parts, this.#session, (write) =>
+      this.#procedures!.run(call, requester, this.#pending, write),
+    );
   }
 
   /**

@@ -34,8 +34,8 @@ export const treeMutants: readonly Mutant[] = [
   {
     name: 'a failed multi affects later requests',
     why: 'the effects of its first parts must be rolled back',
-    file: prepare,
-    find: '    this.#out.rollBack();\n',
+    file: 'src/tree/multi-parts.ts',
+    find: '    this.out.rollBack();\n',
     replace: '',
     seeds: 10,
   },

@@ -2,7 +2,7 @@ import type * as rules from '../../../unit/recipes/rules/procedures.ts';
 import type { RecipeMutant } from '../mutant.ts';
 
 const pending = 'src/tree/pending-tree.ts';
-const prepare = 'src/tree/prepare.ts';
+const runner = 'src/tree/procedure-runner.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
@@ -36,7 +36,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'procedure: a refused operation undoes only itself',
     why: 'all of a call or nothing',
     rule: 'transfers',
-    file: prepare,
+    file: runner,
     find: 'return [responseTxn(JSON.stringify({ refused: { path, isCreate } })), ...txns];',
     replace: 'return [responseTxn(outcome.answer), ...txns.slice(0, at)];',
     seeds: 5,
@@ -63,9 +63,9 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'procedure: a refusal keeps its writes in the leader’s view',
     why: 'a refusal or a throw writes nothing',
     rule: 'transfers',
-    file: prepare,
-    find: 'if (outcome.err !== undefined) this.#discardParts();',
-    replace: 'if (outcome.err !== undefined) this.#err = 0;',
+    file: runner,
+    find: 'if (outcome.err !== undefined) parts.discard();',
+    replace: '',
     seeds: 5,
   },
   {

@@ -152,10 +152,10 @@ export const mutants: readonly RecipeMutant<never>[] = [
     name: 'serial: the leader applies a refused section',
     why: 'its calls run again, and so take effect twice',
     plan: 'recipes',
-    file: 'src/tree/prepare.ts',
-    find: 'for (const txn of own) txns.push(this.#hasPartFailed ? SKIPPED : txn);',
+    file: 'src/tree/prepare-sections.ts',
+    find: 'for (const txn of own) txns.push(parts.hasFailed ? SKIPPED : txn);',
     replace:
-      'const forced = ops.slice(txns.length, txns.length + own.length).map((op) => ({ ...op, version: -1 })); for (const txn of this.#hasPartFailed ? this.#parts(forced) : own) txns.push(this.#hasPartFailed ? SKIPPED : txn);',
+      'const forced = ops.slice(txns.length, txns.length + own.length).map((op) => ({ ...op, version: -1 })); for (const txn of parts.hasFailed ? parts.all(forced, session) : own) txns.push(parts.hasFailed ? SKIPPED : txn);',
     seeds: 150,
   },
   {
