@@ -1,19 +1,21 @@
-/** Differs in each process, so that an attacker cannot choose colliding strings. No result reveals it. */
+/** Differs in each process, so that texts which collide by chance do not collide on every server. */
 const SEED = Math.floor(Math.random() * 2 ** 32) | 0;
 
-/** A 32-bit hash in which every bit depends on every character. */
+/**
+ * A 32-bit hash in which every bit depends on every character. It is not cryptographic: collisions can be constructed,
+ * so a table must bound its work for them, as tree/store/path-index.ts does.
+ */
 export function textHash(text: string): number {
   const { length } = text;
   let hash = SEED ^ length;
   let i = 0;
   // Four at a time, because each multiplication waits for the one before it.
   for (; i + 3 < length; i += 4) {
-    const four =
-      text.charCodeAt(i) ^
-      (text.charCodeAt(i + 1) << 8) ^
-      (text.charCodeAt(i + 2) << 16) ^
-      (text.charCodeAt(i + 3) << 24);
-    hash = Math.imul(hash ^ four, 0x9e3779b1) ^ (hash >>> 15);
+    const even = text.charCodeAt(i) | (text.charCodeAt(i + 2) << 16);
+    const odd = text.charCodeAt(i + 1) | (text.charCodeAt(i + 3) << 16);
+    // A character beyond ASCII would overlap its neighbour, so the rest is mixed one by one.
+    if (((even | odd) & 0xff80ff80) !== 0) break;
+    hash = Math.imul(hash ^ even ^ (odd << 8), 0x9e3779b1) ^ (hash >>> 15);
   }
   for (; i < length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x9e3779b1) ^ (hash >>> 15);
   return mixed(hash);
