@@ -12,10 +12,12 @@ const STORE_WAIT = 3000;
 /** The same for a store that has worked before, in ms. It is the longest watch for signs of life. */
 const WATCH_WAIT = 30_000;
 
+/** The backup from which to found an ensemble. With `none` it starts empty, and with `unknown` it must do neither. */
+type NewestBackup = { readonly name: string } | 'none' | 'unknown';
+
 /** What one look at the store has found. */
 interface Findings {
-  /** See {@link InstanceState.backup}. */
-  readonly newest: string | null;
+  readonly newest: NewestBackup;
   /** Why the fleet must neither restore nor start empty. */
   readonly doubt?: string;
   /** Why an ensemble of this name might be running. */
@@ -47,14 +49,13 @@ export interface BackupSource {
 
 /** Follows the store of backups while an instance has no ensemble. It must not delay one that can join. */
 export class BackupSearch {
-  /** See {@link InstanceState.backup}. */
-  newest: string | null = null;
   /** Why no ensemble may be founded, whether from a backup, from other data or empty. */
   obstacle: string | undefined = 'the store of backups has not been read yet. Check that it responds';
   readonly #store: OpenStore;
   readonly #source: BackupSource;
   readonly #pause: Wakeup;
   readonly #stopped = new AbortController();
+  #newest: NewestBackup = 'unknown';
   #lookFailure: string | undefined;
   #restoreFailure: string | undefined;
   #markFailure: string | undefined;
@@ -70,6 +71,12 @@ export class BackupSearch {
     void this.#run(clock, changed);
   }
 
+  /** See {@link InstanceState.backup}. */
+  get backup(): string | null {
+    if (this.#newest === 'unknown') return null;
+    return this.#newest === 'none' ? '' : this.#newest.name.slice(-MAX_WORD_LENGTH);
+  }
+
   /** Why no backup can be restored, or why the store delays a founding that needs none. */
   get failure(): string | undefined {
     if (!this.#source.restores && this.obstacle === undefined) return undefined;
@@ -80,9 +87,10 @@ export class BackupSearch {
   get marks(): readonly number[] | undefined {
     const { restores, isReadOnly } = this.#source;
     // Founders that restore must all see the same backup, which shows as much as a mark.
-    if (isReadOnly || this.newest) return undefined;
+    if (isReadOnly || typeof this.#newest === 'object') return undefined;
     // A store that fails stops only a founding that might need a backup.
-    if (this.newest === null ? this.obstacle === undefined : !restores && this.#markFailure) return undefined;
+    if (this.#newest === 'unknown' && this.obstacle === undefined) return undefined;
+    if (this.#newest === 'none' && !restores && this.#markFailure) return undefined;
     return this.#marks;
   }
 
@@ -132,18 +140,17 @@ export class BackupSearch {
     let deadline = startedAt + STORE_WAIT;
     for (; !this.#stopped.signal.aborted; await this.#pause.wait(PERIOD)) {
       try {
-        const { newest: name, doubt, life, marks } = await this.#store.look();
-        const newest = name?.slice(-MAX_WORD_LENGTH) ?? null;
-        this.#marks = marks;
-        if (newest !== this.newest || life !== undefined) this.#restoreFailure = undefined;
-        [this.newest, this.obstacle, this.#mayRestore] = [newest, life, doubt === undefined];
+        const { newest, doubt, life, marks } = await this.#store.look();
+        const before = this.backup;
+        [this.#newest, this.#marks, this.obstacle, this.#mayRestore] = [newest, marks, life, doubt === undefined];
+        if (this.backup !== before || life !== undefined) this.#restoreFailure = undefined;
         this.#lookFailure = life === undefined ? doubt : undefined;
         // Only the store can show that a running ensemble has ended.
         deadline = this.#store.hasSeenWriter ? Number.POSITIVE_INFINITY : startedAt + WATCH_WAIT;
         await this.#writeMark();
       } catch (error) {
         this.#lookFailure = `cannot list the backups, which does not mean that there are none: ${asError(error).message}. Check the option backups.to and its store`;
-        this.newest = null;
+        this.#newest = 'unknown';
         if (clock.now() >= deadline) this.obstacle = undefined;
       }
       changed();

@@ -190,7 +190,7 @@ export class Presence {
     const { record, seed, content } = this.#claim.directory;
     const { ensemble } = record;
     if (ensemble === undefined && seed !== undefined) return { seed: seed.name };
-    const backup = this.#parts.host.backups?.restores ? (this.#backups?.newest ?? null) : undefined;
+    const backup = this.#parts.host.backups?.restores ? (this.#backups?.backup ?? null) : undefined;
     // The store comes before a copy of the ensemble's seed, because the ensemble might have taken backups since.
     const hasNoBackup = backup === undefined || backup === '';
     return ensemble !== undefined && content === 'seed' && hasNoBackup ? { seed: ensemble.seed } : { backup };

@@ -27,8 +27,8 @@ const NOT_INTO_STORAGE =
 const MAX_OWNERS = 5;
 
 interface Choice {
-  /** Names the backup to restore. It is '' if the fleet is to start empty, and null if it must do neither. */
-  readonly newest: string | null;
+  /** The backup to restore. With `none` the fleet is to start empty, and with `unknown` it must do neither. */
+  readonly newest: { readonly name: string } | 'none' | 'unknown';
   /** Why the fleet has to wait. */
   readonly doubt?: string;
 }
@@ -78,7 +78,7 @@ export class StoreRestore {
       : { backups, heartbeats: await this.#catalogue.heartbeats(names), faults: new Map() };
     this.#inventory = inventory;
     const life = readOnly ? undefined : this.#watch.observe({ backups, heartbeats: inventory.heartbeats });
-    const choice = restore ? this.#choice(await this.#formerNames(names, listedAt)) : { newest: '' };
+    const choice: Choice = restore ? this.#choice(await this.#formerNames(names, listedAt)) : { newest: 'none' };
     return { ...choice, life, marks: marksAmong(names, fleet) };
   }
 
@@ -97,16 +97,17 @@ export class StoreRestore {
   #choice(formerNames: readonly string[]): Choice {
     const { fleet, readOnly, hasStorage } = this.plan;
     const { found } = this.#prefixes;
-    if (found !== undefined) return { newest: found.name, doubt: `${prefixMistake(found)} (${MANUAL})` };
+    if (found !== undefined) return { newest: { name: found.name }, doubt: `${prefixMistake(found)} (${MANUAL})` };
     const { backup, doubt } = chooseBackup(fleet, this.#inventory);
     const [corrupt] = this.#inventory.faults.keys();
     // Beside a live fleet, the instances of a rehearsal might never see the same backup as the newest.
     const newest =
       readOnly && backup?.origin ? `that of ensemble ${backup.origin.ensembleId}` : (backup?.name ?? corrupt);
-    if (newest !== undefined && !hasStorage) return { newest, doubt: doubt && `${doubt}. ${HOW_TO_CHOOSE}` };
+    if (newest !== undefined && !hasStorage)
+      return { newest: { name: newest }, doubt: doubt && `${doubt}. ${HOW_TO_CHOOSE}` };
     const reason = newest === undefined ? this.#whyNotNew(formerNames) : `the store has ${newest}, ${NOT_INTO_STORAGE}`;
-    if (reason === undefined) return { newest: '' };
-    return { newest: null, doubt: readOnly ? reason : `${reason}. ${HOW_TO_START_EMPTY}` };
+    if (reason === undefined) return { newest: 'none' };
+    return { newest: 'unknown', doubt: readOnly ? reason : `${reason}. ${HOW_TO_START_EMPTY}` };
   }
 
   /** Why a fleet without a backup might still have had data. */
