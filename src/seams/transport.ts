@@ -69,8 +69,10 @@ export interface QuorumLinkHandler {
   /**
    * The link was closed by the peer, an error or invalid input. Called exactly once and last; not called after a local
    * `close`. `reason` is never empty.
+   *
+   * @param code - Marks a link that was closed for invalid input, of which the replica warns.
    */
-  closed(reason: string): void;
+  closed(reason: string, code?: 'bad-input'): void;
 }
 
 /**

@@ -199,7 +199,7 @@ export class MemoryLink implements QuorumLink {
     if (tooLarge !== 0) this.#handler?.messages(tooLarge < 0 ? batch : batch.slice(0, tooLarge));
     if (tooLarge < 0 || this.#closed) return;
     this.#peer?.fail('closed by the other side');
-    this.fail(`bad input: ${oversizedPacket(packetData(batch[tooLarge]), this.#maxPacket)}`);
+    this.fail(`bad input: ${oversizedPacket(packetData(batch[tooLarge]), this.#maxPacket)}`, 'bad-input');
   }
 
   send(message: QuorumMessage): void {
@@ -223,13 +223,13 @@ export class MemoryLink implements QuorumLink {
   }
 
   /** Ends the link after a failure and reports that to its owner at the end of the turn. */
-  fail(reason: string): void {
+  fail(reason: string, code?: 'bad-input'): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#fabric.links.delete(this);
     this.#out.stop();
     this.#fabric.clock.defer(() => {
-      if (!this.owner.isClosed) this.#handler?.closed(reason);
+      if (!this.owner.isClosed) this.#handler?.closed(reason, code);
     });
   }
 }

@@ -143,7 +143,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
    * Ends the link and reports that to the handler, unless `close` was called. Never call this
    * during a call of the handler's owner.
    */
-  fail(reason: string): void {
+  fail(reason: string, code?: 'bad-input'): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#stopConnectTimer();
@@ -153,7 +153,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     const handler = this.#handler;
     this.#released(this, reason);
     this.#handler = null;
-    handler?.closed(reason);
+    handler?.closed(reason, code);
   }
 
   opened(): void {
@@ -278,7 +278,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
       this.#handler?.messages(batch);
       clearArray(batch);
     }
-    if (bad !== null) this.fail(`bad input: ${bad.message}`);
+    if (bad !== null) this.fail(`bad input: ${bad.message}`, 'bad-input');
   }
 
   /**

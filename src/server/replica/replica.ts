@@ -494,7 +494,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
     return {
       messages: (batch) => this.#linkMessages(link(), batch),
       drained: () => this.#linkDrained(link()),
-      closed: (reason) => this.#linkClosed(link(), reason),
+      closed: (reason, code) => this.#linkClosed(link(), reason, code),
     };
   }
 
@@ -540,8 +540,8 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
     this.#pacer.wake(link);
   }
 
-  #linkClosed(link: QuorumLink, reason: string): void {
-    if (reason.startsWith('bad input') && this.#warnings.admits('bad input', this.#peer.now))
+  #linkClosed(link: QuorumLink, reason: string, code?: 'bad-input'): void {
+    if (code === 'bad-input' && this.#warnings.admits('bad input', this.#peer.now))
       this.#log('warn', `closed the quorum link with ${link.remote}: ${reason}`);
     this.#forget(link, 'other end');
     this.#counts.linksClosed++;

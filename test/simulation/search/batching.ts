@@ -32,9 +32,9 @@ function batching(reader: QuorumLinkHandler, clock: Clock): QuorumLinkHandler {
       unread.push(...batch);
     },
     drained: () => reader.drained(),
-    closed(reason) {
+    closed(reason, code) {
       read();
-      reader.closed(reason);
+      reader.closed(reason, code);
     },
   };
 }
