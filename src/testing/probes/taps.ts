@@ -185,12 +185,12 @@ class TappedLink implements QuorumLink, QuorumLinkHandler {
   drained(): void {
     this.handler.drained();
   }
-  closed(reason: string): void {
+  closed(reason: string, code?: 'bad-input'): void {
     const { id, kernel, probe } = this.tapped;
     kernel.note(id, `link with server ${this.peer} is closed: ${reason}`);
     probe.did(id, 'quorumLinkLost');
-    if (reason.startsWith('bad input')) probe.did(id, 'badInput');
-    this.handler.closed(reason);
+    if (code === 'bad-input') probe.did(id, 'badInput');
+    this.handler.closed(reason, code);
   }
 }
 
