@@ -53,12 +53,12 @@ export const VOTE_PREFIX = 'clock-';
 export const PARTITIONER = Object.freeze({ election: 'planner', plan: 'plan', slots: 'slots' });
 
 /** What precedes the sequence number in the entries of each kind of wait queue. */
-export const MARKS = Object.freeze({
+export const SUFFIXES = Object.freeze({
   lock: 'lock-',
   read: '__READ__',
   write: '__WRIT__',
   latch: 'latch-',
-  lease: 'lease-',
+  permit: 'lease-',
   kazooLock: '__lock__',
   kazooRead: '__rlock__',
   next: 'next-',

@@ -223,5 +223,5 @@ export const THRESHOLDS = {
   /** Names, elements or keys that a recipe handles in one slice. */
   recipeSliceItems: 50,
   /** Slices that the recipes of a session run in one turn of the event loop. */
-  recipeTurnSlices: 32,
+  recipeSlices: 32,
 };

@@ -7,7 +7,7 @@ import { Comparison } from './comparison.ts';
 import type { Change } from './differences.ts';
 import type { Ensemble } from './ensemble.ts';
 import { liveWalk } from './live-walk.ts';
-import { expiryPathOf, lineOf, membersOf, roleOf, type Unit, unitsIn } from './recipe-units.ts';
+import { expiryPathOf, membersOf, roleOf, subqueueOf, type Unit, unitsIn } from './recipe-units.ts';
 import {
   ancestorsOf,
   byPath,
@@ -106,17 +106,18 @@ function changesOf(wanted: ReadonlyMap<string, Znode>, units: ReadonlyMap<string
   return changes;
 }
 
-/** The elements of a line that one transaction creates are ordered by their numbers, so a lower one needs the next. */
+/** The elements of a subqueue that one transaction creates are ordered by their numbers, so a lower one needs the next. */
 function inArrivalOrder(changes: Change[]): Change[] {
   const lastNumbers = new Map<string, number>();
   let first = 0;
   for (const [i, { type, path, transaction }] of changes.entries()) {
     if (transaction !== 'same') first = i;
-    const line = type === 'create' ? lineOf(path) : undefined;
-    if (line === undefined) continue;
+    const subqueue = type === 'create' ? subqueueOf(path) : undefined;
+    if (subqueue === undefined) continue;
     const { sequence } = entryOf(split(path)[1])!;
-    if (sequence < (lastNumbers.get(line) ?? sequence)) changes[first] = { ...changes[first], transaction: 'later' };
-    lastNumbers.set(line, sequence);
+    if (sequence < (lastNumbers.get(subqueue) ?? sequence))
+      changes[first] = { ...changes[first], transaction: 'later' };
+    lastNumbers.set(subqueue, sequence);
   }
   return changes;
 }

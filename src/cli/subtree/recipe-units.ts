@@ -90,16 +90,16 @@ export function unitsIn<Z extends Znode>(znodes: ReadonlyMap<string, Z>): Map<st
   return units;
 }
 
-/** The line of an element that waits for those that were stored before it with its ordering key. */
-export function lineOf(path: string): string | undefined {
+/** The subqueue of an element that waits for those that were stored before it with its ordering key. */
+export function subqueueOf(path: string): string | undefined {
   const [parent, name] = split(path);
   const entry = split(parent)[1] === QUEUE.entries ? entryOf(name) : undefined;
-  return entry?.line && entry.due === 0 ? childPath(parent, `${entry.line}entry`) : undefined;
+  return entry?.keyPrefix && entry.due === 0 ? childPath(parent, `${entry.keyPrefix}entry`) : undefined;
 }
 
-/** Sorts znodes by path, except that the elements of each line keep their order. */
+/** Sorts znodes by path, except that the elements of each subqueue keep their order. */
 export const inImportOrder = <Z extends Znode>(znodes: readonly Z[]): Z[] =>
   znodes
-    .map((znode) => ({ znode, key: lineOf(znode.path) ?? znode.path }))
+    .map((znode) => ({ znode, key: subqueueOf(znode.path) ?? znode.path }))
     .sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
     .map(({ znode }) => znode);

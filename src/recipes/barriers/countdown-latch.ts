@@ -58,14 +58,14 @@ export class CountdownLatch {
   /** Decrements the count and resolves to the remaining count. Has no effect at zero. */
   async countDown(options: CountOptions = {}): Promise<number> {
     const { name } = options ?? {};
-    if (name !== undefined) this.#markOf(checkedLength('a name', name));
-    let mark: string | undefined;
+    if (name !== undefined) this.#recordOf(checkedLength('a name', name));
+    let record: string | undefined;
     const attempts: Attempts = { mayHaveCounted: false, fence: fenceOf(options?.fence, this.#path) };
     const counting = this.#calls.write(
       options,
       (session, signal) => {
-        mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
-        const own = mark;
+        record ??= this.#recordOf(name ?? uniqueId(session, this.#calls.clock.wall()));
+        const own = record;
         return compareAndSet(session, {
           queue: queueUnder(this.#path),
           signal,
@@ -108,7 +108,7 @@ export class CountdownLatch {
   }
 
   /** The path of the znode that records a countdown. */
-  #markOf(name: string): string {
+  #recordOf(name: string): string {
     if (String(name).includes('/'))
       throw badArgument(`the name of a count must not contain a slash: ${show(name)}`, this.#path);
     return checkedTarget(childPath(this.#path, `count-${name}`));
@@ -117,14 +117,14 @@ export class CountdownLatch {
   async #decrement(
     session: Session,
     state: LatchState,
-    mark: string,
+    record: string,
     attempts: Attempts,
     signal: AbortSignal,
   ): Promise<number | typeof CONFLICT> {
     const left = state.left - 1;
     if (left < 0) return 0;
     const operations: MultiOperation[] = [
-      { type: 'create', path: mark },
+      { type: 'create', path: record },
       { type: 'setData', path: this.#path, data: `${left}/${this.#count}`, version: state.version },
     ];
     if (left === 0) operations.push({ type: 'create', path: this.#openPath });

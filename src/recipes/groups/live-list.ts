@@ -191,7 +191,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
       warnOfUnheard(this.#source, this.folder, 'unreadable', `the list omits ${name}`, error);
   }
 
-  /** Changes within one turn of the event loop are published together. */
+  /** Changes within one iteration of the event loop are published together. */
   #changed(isOther: boolean): void {
     if (!isOther) return;
     this.#isChanged = true;

@@ -5,9 +5,9 @@ import { compareZxid } from '../../base/model/zxid.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { dataAt } from '../runtime/znodes/reads.ts';
-import { type EntryKind, entryOf, hasMark, isEntry } from './entries.ts';
+import { type EntryKind, entryOf, hasSuffix, isEntry } from './entries.ts';
 
-/** A client that holds or waits for a lock, a lease or the leadership. */
+/** A client that holds or waits for a lock, a permit or the leadership. */
 export interface Contender {
   /** The `label` that the client passed in its options. */
   readonly label: string;
@@ -20,21 +20,21 @@ export interface Contender {
 
 export function kindOf(name: string, kinds: readonly EntryKind[]): EntryKind | undefined {
   const entry = entryOf(name);
-  return entry && kinds.find(({ mark }) => hasMark(entry, [mark]));
+  return entry && kinds.find(({ suffix }) => hasSuffix(entry, [suffix]));
 }
 
 /** Judges which of the first children of a wait queue hold it. They must be of `kinds`, and oldest first. */
-export function inTurn(
+export function inQueueOrder(
   children: readonly (readonly [name: string, znode: ZnodeData])[],
   kinds: readonly EntryKind[],
 ): { readonly name: string; readonly znode: ZnodeData; readonly holds: boolean }[] {
-  const marks = new Set<string>();
+  const suffixes = new Set<string>();
   return children
     .filter(([name, { stat }]) => isEntry(name, stat))
     .map(([name, znode]) => {
-      const { mark, waitsFor } = kindOf(name, kinds)!;
-      const holds = !waitsFor.some((other) => marks.has(other));
-      marks.add(mark);
+      const { suffix, waitsFor } = kindOf(name, kinds)!;
+      const holds = !waitsFor.some((other) => suffixes.has(other));
+      suffixes.add(suffix);
       return { name, znode, holds };
     });
 }

@@ -40,7 +40,7 @@ export class Election {
   readonly #lead: QueuedLock;
   readonly #source: Session | KeptSession;
   readonly #path: string;
-  readonly #mark: string;
+  readonly #suffix: string;
   readonly #clock: Clock;
 
   constructor(source: Session | KeptSession, path: string, options: ElectionOptions = {}) {
@@ -50,7 +50,7 @@ export class Election {
     this.#lead = new QueuedLock(source, path, { label, clock, layout: named }, kind);
     this.#source = source;
     this.#path = path;
-    this.#mark = kind.mark;
+    this.#suffix = kind.suffix;
     this.#clock = clock;
   }
 
@@ -104,7 +104,7 @@ export class Election {
    * `signal` ends the iteration. `timeout` limits the wait for the first state.
    */
   observe(options?: WaitOptions): AsyncIterableIterator<Leadership> {
-    const observer = new LeaderObserver(this.#source, this.#path, this.#mark, this.#clock);
+    const observer = new LeaderObserver(this.#source, this.#path, this.#suffix, this.#clock);
     return observer.states(checkOptions(OBSERVE, options, this.#path));
   }
 }

@@ -21,7 +21,7 @@ export interface QueueEntry {
  * @internal
  */
 export interface EntryKind {
-  readonly mark: string;
+  readonly suffix: string;
   readonly waitsFor: readonly string[];
 }
 
@@ -42,8 +42,8 @@ export function entryOf(name: string): QueueEntry | undefined {
   return sequence > CEILING ? undefined : { name, stem: name.slice(0, -DIGITS), sequence };
 }
 
-export const hasMark = ({ stem }: QueueEntry, marks: readonly string[]): boolean =>
-  marks.some((mark) => stem.endsWith(mark));
+export const hasSuffix = ({ stem }: QueueEntry, suffixes: readonly string[]): boolean =>
+  suffixes.some((suffix) => stem.endsWith(suffix));
 
 /** The order of a wait queue. */
 export const compare = (a: QueueEntry, b: QueueEntry): number =>

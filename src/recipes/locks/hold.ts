@@ -34,7 +34,7 @@ export interface Held extends AsyncDisposable {
   release(): Promise<void>;
 }
 
-/** A lock, a semaphore lease, the leadership or a znode of the application, held by one session. */
+/** A lock, a semaphore's permit, the leadership or a znode of the application, held by one session. */
 export interface Hold extends Held {
   /**
    * A fencing token, which increases from one holder to the next. Pass it to the protected resource, and have the

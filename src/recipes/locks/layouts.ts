@@ -1,4 +1,4 @@
-import { MARKS } from '../../base/model/recipe-names.ts';
+import { SUFFIXES } from '../../base/model/recipe-names.ts';
 import type { EntryKind } from './entries.ts';
 
 /**
@@ -20,30 +20,30 @@ export interface QueueLayout {
   readonly write: EntryKind;
 }
 
-const exclusive = (mark: string): EntryKind => ({ mark, waitsFor: [mark] });
+const exclusive = (suffix: string): EntryKind => ({ suffix, waitsFor: [suffix] });
 
 export const LAYOUTS: Readonly<Record<Layout, QueueLayout>> = {
   curator: {
     before: '_c_',
     after: '-',
     hasContainers: true,
-    lock: exclusive(MARKS.lock),
-    read: { mark: MARKS.read, waitsFor: [MARKS.write] },
-    write: { mark: MARKS.write, waitsFor: [MARKS.write, MARKS.read] },
+    lock: exclusive(SUFFIXES.lock),
+    read: { suffix: SUFFIXES.read, waitsFor: [SUFFIXES.write] },
+    write: { suffix: SUFFIXES.write, waitsFor: [SUFFIXES.write, SUFFIXES.read] },
   },
   kazoo: {
     before: '',
     after: '',
     // kazoo's lock creates its parent only once, and fails permanently if the parent is removed.
     hasContainers: false,
-    lock: exclusive(MARKS.kazooLock),
-    read: { mark: MARKS.kazooRead, waitsFor: [MARKS.kazooLock] },
-    write: { mark: MARKS.kazooLock, waitsFor: [MARKS.kazooLock, MARKS.kazooRead] },
+    lock: exclusive(SUFFIXES.kazooLock),
+    read: { suffix: SUFFIXES.kazooRead, waitsFor: [SUFFIXES.kazooLock] },
+    write: { suffix: SUFFIXES.kazooLock, waitsFor: [SUFFIXES.kazooLock, SUFFIXES.kazooRead] },
   },
 };
 
 /** The entries of Curator's `LeaderLatch`. Its `LeaderSelector` and kazoo's `Election` use a lock. */
-export const LATCH: EntryKind = exclusive(MARKS.latch);
+export const LATCH: EntryKind = exclusive(SUFFIXES.latch);
 
-/** The markers of all wait queues: those above, semaphore leases and the clients of a queue. */
-export const ALL_MARKS: readonly string[] = Object.values(MARKS);
+/** The suffixes of all wait queues: those above, the permits of a semaphore and the clients of a queue. */
+export const ALL_SUFFIXES: readonly string[] = Object.values(SUFFIXES);

@@ -26,14 +26,14 @@ const isSame = (a: Contender | undefined, b: Contender | undefined): boolean =>
 export class LeaderObserver {
   readonly #source: Session | KeptSession;
   readonly #path: string;
-  readonly #mark: string;
+  readonly #suffix: string;
   readonly #subject: WaitSubject;
   #succession: Succession | undefined;
 
-  constructor(source: Session | KeptSession, path: string, mark: string, clock: Clock) {
+  constructor(source: Session | KeptSession, path: string, suffix: string, clock: Clock) {
     this.#source = source;
     this.#path = path;
-    this.#mark = mark;
+    this.#suffix = suffix;
     this.#subject = { clock, source, path };
   }
 
@@ -98,7 +98,7 @@ export class LeaderObserver {
     last: Leadership | undefined,
     signal: AbortSignal,
   ): Promise<Contender | undefined> {
-    if (this.#succession?.session !== session) this.#succession = new Succession(session, this.#path, this.#mark);
+    if (this.#succession?.session !== session) this.#succession = new Succession(session, this.#path, this.#suffix);
     // A lagging server could report a leader whose term ended long ago.
     if (!last?.isCurrent) await synced(session, this.#path, signal);
     for (;;) {

@@ -3,8 +3,8 @@ import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { partitionPoint } from '../../base/util/partition-point.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
-import { CEILING, compare, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
-import { ALL_MARKS } from './layouts.ts';
+import { CEILING, compare, entryOf, hasSuffix, isEntry, type QueueEntry } from './entries.ts';
+import { ALL_SUFFIXES } from './layouts.ts';
 
 /** The entries of a listing that have certain markers, in order. Entries found to be deleted can be dropped. */
 export class Selection {
@@ -91,24 +91,24 @@ export class Listing {
     return new Listing(session, parent, entries);
   }
 
-  select(marks: readonly string[]): Selection {
+  select(suffixes: readonly string[]): Selection {
     return getOrAdd(
       this.#selections,
-      marks.join('/'),
-      () => new Selection(this.#entries.filter((entry) => hasMark(entry, marks))),
+      suffixes.join('/'),
+      () => new Selection(this.#entries.filter((entry) => hasSuffix(entry, suffixes))),
     );
   }
 
   /** The head of the queue, if it belongs to a recipe or layout other than the one with these markers. */
   intruder(family: readonly string[]): Promise<QueueEntry | undefined> {
     return getOrAdd(this.#intruders, family.join('/'), async () => {
-      if (this.#entries.every((entry) => hasMark(entry, family) || !hasMark(entry, ALL_MARKS))) return undefined;
+      if (this.#entries.every((entry) => hasSuffix(entry, family) || !hasSuffix(entry, ALL_SUFFIXES))) return undefined;
       for await (const [entry, stat] of childStats(
         this.#session,
         this.#parent,
-        this.select([...family, ...ALL_MARKS]).entries,
+        this.select([...family, ...ALL_SUFFIXES]).entries,
       )) {
-        if (stat !== null && isEntry(entry.name, stat)) return hasMark(entry, family) ? undefined : entry;
+        if (stat !== null && isEntry(entry.name, stat)) return hasSuffix(entry, family) ? undefined : entry;
       }
       return undefined;
     });

@@ -10,19 +10,19 @@ import { childPath, remove } from '../runtime/znodes/own-znode.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
-import { LeasePool } from './lease-pool.ts';
+import { PermitPool } from './permit-pool.ts';
 import { signedId } from './signature.ts';
 import type { Report, Ticket } from './ticket.ts';
 import { type LockOptions, layoutOf, lockOptions, WaitQueue } from './wait-queue.ts';
 
 /**
- * A fair counting semaphore: at most `limit` clients hold it at a time, in request order. Each holder has a lease
- * znode. An internal lock lets one client at a time wait for a free lease and take it.
+ * A fair counting semaphore: at most `limit` clients hold it at a time, in request order. Each holder has a permit
+ * znode. An internal lock lets one client at a time wait for a free permit and take it.
  */
 export class Semaphore extends Acquirable {
   readonly #limit: number;
   readonly #queue: WaitQueue;
-  readonly #pool: LeasePool;
+  readonly #pool: PermitPool;
 
   constructor(source: Session | KeptSession, path: string, limit: number, options: LockOptions = {}) {
     super(source, options?.clock, path);
@@ -33,7 +33,7 @@ export class Semaphore extends Acquirable {
     const queue = checked.layout === 'kazoo' ? `${recipePath(path)}-__lock__` : childPath(recipePath(path), 'locks');
     this.#limit = limit;
     this.#queue = new WaitQueue(source, queue, { ...checked, clock: this.clock }, layoutOf(checked.layout).lock);
-    this.#pool = new LeasePool(path, limit, checked);
+    this.#pool = new PermitPool(path, limit, checked);
   }
 
   protected async enter(
@@ -49,11 +49,11 @@ export class Semaphore extends Acquirable {
     if (ticket === undefined) return undefined;
     try {
       if (isBlocking) {
-        report?.(() => `all ${this.#limit} leases are taken`);
+        report?.(() => `all ${this.#limit} permits are taken`);
         await ticket.presence.during(signal, (limit) => this.#pool.when('free', session, limit));
       }
       if (isBlocking || (await this.#pool.isFree(session, signal)))
-        return await this.#takeLease(session, ticket, signal);
+        return await this.#takePermit(session, ticket, signal);
     } catch (error) {
       cleanUpInBackground(session, ticket.pass());
       throw error;
@@ -62,7 +62,7 @@ export class Semaphore extends Acquirable {
     return undefined;
   }
 
-  /** Waits in the queue as long as a lease is free. Resolves to undefined when none is. */
+  /** Waits in the queue as long as a permit is free. Resolves to undefined when none is. */
   async #takeUnlessFull(session: Session, signal: AbortSignal): Promise<Ticket | undefined> {
     if (!(await this.#pool.isFree(session, signal))) return undefined;
     const over = new AbortController();
@@ -82,8 +82,8 @@ export class Semaphore extends Acquirable {
     }
   }
 
-  /** The token is the ticket's, because leases are granted in queue order. */
-  async #takeLease(session: Session, ticket: Ticket, signal: AbortSignal): Promise<Hold> {
+  /** The token is the ticket's, because permits are granted in queue order. */
+  async #takePermit(session: Session, ticket: Ticket, signal: AbortSignal): Promise<Hold> {
     const path = this.#pool.pathOf(signedId(session, this.clock.wall()));
     const exchanged = this.#pool.exchange(session, ticket, path);
     try {
@@ -104,7 +104,7 @@ export class Semaphore extends Acquirable {
     }
   }
 
-  /** The lease holders, then the waiters. */
+  /** The permit holders, then the waiters. */
   protected async list(session: Session, signal: AbortSignal): Promise<Contender[]> {
     const holders = await this.#pool.holders(session, signal);
     const waiting = await this.#queue.contenders(session, signal);

@@ -8,8 +8,8 @@ import { Listing } from './listing.ts';
 /** A ticket as later tickets of the same session see it. */
 export interface Neighbour {
   readonly entry: QueueEntry;
-  /** Resolves to whether it got its turn. */
-  readonly hasTurn: Promise<boolean>;
+  /** Resolves to whether it was granted. */
+  readonly isGranted: Promise<boolean>;
 }
 
 /** The wait queues in which a session has tickets, and the number of its tickets in all of them. */
@@ -67,7 +67,7 @@ export class SharedWaitQueue {
     return ++this.#time;
   }
 
-  /** A listing that was requested after `time`. Calls in the same turn of the event loop share a request. */
+  /** A listing that was requested after `time`. Calls in the same iteration of the event loop share a request. */
   listing(time: number): Promise<Listing> {
     if (this.#latest !== undefined && this.#latest.sentAt >= time) return this.#latest.listing;
     const listing = Promise.resolve().then(() => {

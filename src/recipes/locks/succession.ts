@@ -5,7 +5,7 @@ import { childStats } from '../runtime/znodes/child-stats.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { type Contender, contenderOf } from './contenders.ts';
-import { entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
+import { entryOf, hasSuffix, isEntry, type QueueEntry } from './entries.ts';
 import { Listing } from './listing.ts';
 
 /**
@@ -15,7 +15,7 @@ import { Listing } from './listing.ts';
 export class Succession {
   readonly session: Session;
   readonly #parent: string;
-  readonly #marks: readonly string[];
+  readonly #suffixes: readonly string[];
   /** The remainder of the last listing, with the next leader last. */
   #candidates: QueueEntry[] = [];
   /** Children in the last listing that are named like candidates but are not. */
@@ -23,10 +23,10 @@ export class Succession {
   /** The last listing has no entry that was created after this zxid. */
   #listedAt: Session['lastZxid'];
 
-  constructor(session: Session, parent: string, mark: string) {
+  constructor(session: Session, parent: string, suffix: string) {
     this.session = session;
     this.#parent = parent;
-    this.#marks = [mark];
+    this.#suffixes = [suffix];
     this.#listedAt = session.lastZxid;
   }
 
@@ -49,7 +49,7 @@ export class Succession {
     }
     const isCandidate = (name: string): boolean => {
       const entry = entryOf(name);
-      return entry !== undefined && hasMark(entry, this.#marks) && !this.#directories.has(name);
+      return entry !== undefined && hasSuffix(entry, this.#suffixes) && !this.#directories.has(name);
     };
     const names = await childrenWhen(this.session, this.#parent, (now) => now?.some(isCandidate) ?? true, signal);
     if (names === null) await whenCreated(this.session, this.#parent, signal);
@@ -59,7 +59,7 @@ export class Succession {
     const names = await namesIn(this.session, this.#parent, signal);
     this.#listedAt = this.session.lastZxid;
     const listing = await until(signal, Listing.of(this.session, this.#parent, names));
-    this.#candidates = listing.select(this.#marks).entries.toReversed();
+    this.#candidates = listing.select(this.#suffixes).entries.toReversed();
     this.#directories.clear();
   }
 

@@ -12,7 +12,7 @@ import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
 import { childPath, createOnce, type OwnZnode, remove, split } from '../runtime/znodes/own-znode.ts';
 import { inContainers, missingParents, withParent } from '../runtime/znodes/parents.ts';
-import { areAdjacent, compare, type EntryKind, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
+import { areAdjacent, compare, type EntryKind, entryOf, hasSuffix, isEntry, type QueueEntry } from './entries.ts';
 import { handedOver, handingOver, handOver, wakeLocalWaiters } from './hand-over.ts';
 import type { Listing } from './listing.ts';
 import { type Neighbour, SharedWaitQueue } from './shared-wait-queue.ts';
@@ -54,7 +54,7 @@ async function unlessRefused(session: Session, check: Promise<void>, creating: P
   throw checked.reason;
 }
 
-/** A position in a wait queue: an ephemeral sequential znode. Its predecessors determine when its turn comes. */
+/** A position in a wait queue: an ephemeral sequential znode. Its predecessors determine when it is granted. */
 export class Ticket implements OwnZnode {
   readonly path: string;
   readonly czxid: OwnZnode['czxid'];
@@ -69,7 +69,7 @@ export class Ticket implements OwnZnode {
   #hasLeft = false;
   /** Whether the ticket's transaction created the parent, so that nothing precedes it. */
   #isFirstChild = false;
-  /** Whether the ticket's turn proves that all predecessors are gone. A reader's turn does not. */
+  /** Whether the ticket's grant proves that all predecessors are gone. A reader's grant does not. */
   #isExclusive = false;
   /** Whether later waiters might have seen other entries ahead of this one, and so need the hand-over signal. */
   #mustSignal = false;
@@ -142,19 +142,19 @@ export class Ticket implements OwnZnode {
    * queue and resolves to false. An aborted wait also leaves the queue. `family` lists the markers of all entries
    * allowed in this queue. Rejects with a `DeletedError` if the znode is deleted.
    */
-  async turn(
+  async awaitGrant(
     kind: EntryKind,
     family: readonly string[],
     signal?: AbortSignal,
     isBlocking = true,
     report?: Report,
   ): Promise<boolean> {
-    this.#isExclusive = family.every((mark) => kind.waitsFor.includes(mark));
+    this.#isExclusive = family.every((suffix) => kind.waitsFor.includes(suffix));
     const neighbour = this.#queue.tail;
-    const hasTurn = this.#reachTurn({ kind, family, isBlocking, signal, report }, neighbour);
-    this.#queue.tail = this.#asNeighbour = { entry: this.#entry, hasTurn: hasTurn.catch(() => false) };
+    const isGranted = this.#reachFront({ kind, family, isBlocking, signal, report }, neighbour);
+    this.#queue.tail = this.#asNeighbour = { entry: this.#entry, isGranted: isGranted.catch(() => false) };
     try {
-      if (await hasTurn) return true;
+      if (await isGranted) return true;
     } catch (error) {
       cleanUpInBackground(this.#session, this.leave());
       throw error;
@@ -164,28 +164,28 @@ export class Ticket implements OwnZnode {
   }
 
   /** In the process of a replica, a ticket that waits for nothing needs no watch: the tree shows that it exists. */
-  async #reachTurn(turn: TicketWait, neighbour: Neighbour | undefined): Promise<boolean> {
+  async #reachFront(wait: TicketWait, neighbour: Neighbour | undefined): Promise<boolean> {
     const { hasZnode } = internalsOf(this.#session);
     if (hasZnode === undefined) this.#presence = this.presence;
-    if (!this.#isFirstChild && !(await this.#advance(turn, neighbour))) return false;
+    if (!this.#isFirstChild && !(await this.#advance(wait, neighbour))) return false;
     if (this.#presence === undefined) {
-      if (!turn.signal?.aborted && mayHoldNow(this.#session) && hasZnode?.(this.path)) return true;
+      if (!wait.signal?.aborted && mayHoldNow(this.#session) && hasZnode?.(this.path)) return true;
       this.presence.recheck();
     }
-    await this.presence.during(turn.signal, (limit) => this.presence.confirm(limit));
+    await this.presence.during(wait.signal, (limit) => this.presence.confirm(limit));
     return true;
   }
 
   /** Resolves to true when no blocking entry remains. */
-  async #advance(turn: TicketWait, neighbour: Neighbour | undefined): Promise<boolean> {
-    const floor = neighbour && turn.isBlocking && (await this.#follow(turn, neighbour)) ? neighbour.entry : undefined;
+  async #advance(wait: TicketWait, neighbour: Neighbour | undefined): Promise<boolean> {
+    const floor = neighbour && wait.isBlocking && (await this.#follow(wait, neighbour)) ? neighbour.entry : undefined;
     if (floor !== undefined && areAdjacent(floor, this.#entry)) return true;
     for (let isFirst = neighbour === undefined || floor !== undefined; ; isFirst = false) {
-      const predecessor = await this.#predecessor(turn, floor, isFirst && turn.isBlocking);
+      const predecessor = await this.#predecessor(wait, floor, isFirst && wait.isBlocking);
       if (predecessor === undefined) return true;
-      if (!turn.isBlocking) return false;
+      if (!wait.isBlocking) return false;
       // No new entry can precede this ticket.
-      if ((await this.#awaitDeletion(turn, predecessor.name)) || predecessor.isOnly) return true;
+      if ((await this.#awaitDeletion(wait, predecessor.name)) || predecessor.isOnly) return true;
     }
   }
 
@@ -193,15 +193,15 @@ export class Ticket implements OwnZnode {
    * Waits for an earlier ticket of the same session, which needs no listing. Resolves to true if neither that ticket
    * nor any predecessor still blocks this one.
    */
-  async #follow(turn: TicketWait, { entry, hasTurn }: Neighbour): Promise<boolean> {
-    const { kind, signal, report } = turn;
+  async #follow(wait: TicketWait, { entry, isGranted }: Neighbour): Promise<boolean> {
+    const { kind, signal, report } = wait;
     if (compare(entry, this.#entry) >= 0) return false;
-    if (hasMark(entry, kind.waitsFor)) return this.#awaitDeletion(turn, entry.name);
-    if (!hasMark(entry, [kind.mark]) || !areAdjacent(entry, this.#entry)) return false;
+    if (hasSuffix(entry, kind.waitsFor)) return this.#awaitDeletion(wait, entry.name);
+    if (!hasSuffix(entry, [kind.suffix]) || !areAdjacent(entry, this.#entry)) return false;
     report?.(() => 'queued behind a writer');
     // If the other reader still exists, the parent was not recreated between the two tickets.
     return (
-      (await this.presence.during(signal, (limit) => until(limit, hasTurn))) &&
+      (await this.presence.during(signal, (limit) => until(limit, isGranted))) &&
       (await znodeWhen(this.#session, childPath(this.#parent, entry.name), () => true, signal)) !== null
     );
   }
@@ -273,21 +273,21 @@ export class Ticket implements OwnZnode {
     }
   }
 
-  /** Leaves the queue without having had a turn. Resolves when the znode is gone. */
+  /** Leaves the queue without having been granted. Resolves when the znode is gone. */
   leave(): Promise<void> {
     this.forget();
     // The session's other tickets in the queue send their requests at once, and must not overtake this one.
     return remove(this.#session, this.path, this.#queue.isEmpty ? writeTicket : undefined);
   }
 
-  /** Passes the turn to the next waiter. Resolves when the znode is gone. */
+  /** Passes the grant to the next waiter. Resolves when the znode is gone. */
   pass(): Promise<void> {
     this.forget();
     return this.#mustSignal ? handOver(this.#session, this.path) : this.leave();
   }
 
   /**
-   * Like {@link pass}, after a hold. If the hold's writes are settled, a next waiter in the same session gets its turn
+   * Like {@link pass}, after a hold. If the hold's writes are settled, a next waiter in the same session is granted
    * immediately. Otherwise it waits for the deletion, because every write that the hold has fenced precedes that.
    */
   release(isSettled: boolean): Promise<void> {

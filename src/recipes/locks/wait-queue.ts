@@ -7,7 +7,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { refusal } from '../runtime/errors.ts';
 import { recipePath } from '../runtime/options.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
-import { type Contender, contenderOf, inTurn, kindOf, readAll } from './contenders.ts';
+import { type Contender, contenderOf, inQueueOrder, kindOf, readAll } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
 import { LAYOUTS, type Layout, type QueueLayout } from './layouts.ts';
 import { checkOutsideMaps } from './outside-maps.ts';
@@ -18,13 +18,13 @@ import { type Report, Ticket } from './ticket.ts';
  * The wait queue of a lock is a znode with one ephemeral sequential child, an *entry*, for each contender. This file
  * names the entries and lists the contenders. A `Ticket` (ticket.ts) is a call's own entry, and does the waiting.
  *
- * The *kind* of an entry, such as reader or writer, determines the *mark* in its name and the marks that it waits for.
- * The *family* is all marks that may occur in one queue. The *layout* is the naming scheme, which lets the clients of
- * Curator or kazoo contend for the same lock.
+ * The *kind* of an entry, such as reader or writer, determines the *suffix* in its name and the suffixes that it waits
+ * for. The *family* is all suffixes that may occur in one queue. The *layout* is the naming scheme, which lets the
+ * clients of Curator or kazoo contend for the same lock.
  *
- * A ticket has its *turn* when no entry that it waits for precedes it. New entries join at the end, so none can take a
- * turn away. Each name also has an id that is unique to the call, by which the call finds its entry after a lost reply.
- * Without the id it would create a second entry, and wait behind its first for as long as the session lives.
+ * A ticket is *granted* when no entry that it waits for precedes it. New entries join at the end, so none can take a
+ * grant away. Each name also has an id that is unique to the call, by which the call finds its entry after a lost
+ * reply. Without the id it would create a second entry, and wait behind its first for as long as the session lives.
  */
 
 /** Options of locks and semaphores. */
@@ -80,25 +80,25 @@ export class WaitQueue {
     this.#layout = layoutOf(layout);
     this.#kind = kind;
     this.#kinds = kinds;
-    this.#family = kinds.map(({ mark }) => mark);
+    this.#family = kinds.map(({ suffix }) => suffix);
   }
 
   /**
-   * Joins the end of the queue and waits for its turn. A non-blocking call resolves to undefined instead of waiting.
+   * Joins the end of the queue and waits to be granted. A non-blocking call resolves to undefined instead of waiting.
    * Rejects with a `DeletedError` if its znode is deleted.
    */
   async take(session: Session, signal: AbortSignal, isBlocking: boolean, report?: Report): Promise<Ticket | undefined> {
     const { before, after, hasContainers } = this.#layout;
-    const prefix = `${before}${signedId(session, this.#clock.wall())}${after}${this.#kind.mark}`;
+    const prefix = `${before}${signedId(session, this.#clock.wall())}${after}${this.#kind.suffix}`;
     const ticket = await Ticket.take(session, this.path, prefix, this.#label, signal, hasContainers, () =>
       checkOutsideMaps(this.#source, session, this.path, signal),
     );
-    return (await ticket.turn(this.#kind, this.#family, signal, isBlocking, report)) ? ticket : undefined;
+    return (await ticket.awaitGrant(this.#kind, this.#family, signal, isBlocking, report)) ? ticket : undefined;
   }
 
   async contenders(session: Session, signal: AbortSignal): Promise<Contender[]> {
     const names = (await namesIn(session, this.path, signal)).filter((name) => kindOf(name, this.#kinds));
     const children = await readAll(session, this.path, names, signal);
-    return inTurn(children, this.#kinds).map(({ znode, holds }) => contenderOf(znode, holds));
+    return inQueueOrder(children, this.#kinds).map(({ znode, holds }) => contenderOf(znode, holds));
   }
 }

@@ -85,7 +85,7 @@ export class Attempt implements Journal {
     this.bytes += bytesOf(parents, batch);
     if (batch.id !== undefined) this.footprint?.write(indexPath(parents, batch.id.id));
     // The transactions that put with one ordering key share a lane, and so keep their order.
-    if (batch.line !== '') this.footprint?.write(childPath(parents.entries, batch.line));
+    if (batch.keyPrefix !== '') this.footprint?.write(childPath(parents.entries, batch.keyPrefix));
     if (limit === Number.POSITIVE_INFINITY) return;
     this.footprint?.read(parents.entries, queueUnder(parents.marks));
     this.footprint?.write(parents.entries);

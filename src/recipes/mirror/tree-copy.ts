@@ -61,7 +61,7 @@ export class TreeCopy {
 
   found(path: string, znode: ZnodeData): void {
     const known = this.tree.exists(path);
-    // A scan finds most znodes unchanged, and `apply` would have to pass them all in one turn.
+    // A scan finds most znodes unchanged, and `apply` would have to pass them all without yielding.
     if (known !== undefined && isSameLeaf(known, znode.stat)) this.#draft.delete(inner(path));
     else this.#draft.set(inner(path), znode);
     if (!this.isLoaded && this.#draft.size >= INITIAL_BATCH) this.apply();

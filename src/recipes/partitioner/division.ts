@@ -71,7 +71,7 @@ export class ItemDivision {
     const election = (path: string): Election => new Election(source, path, { label: id, clock });
     const works = new ItemWorks(
       work,
-      (item, turn, ending) => election(childPath(this.itemsPath, nameOf(item))).lead(turn, { signal: ending }),
+      (item, task, ending) => election(childPath(this.itemsPath, nameOf(item))).lead(task, { signal: ending }),
       fail,
     );
     await using group = new Group(source, this.#membersPath, { clock });

@@ -45,7 +45,7 @@ export class ItemWorks {
 
   #begin(item: string): void {
     const end = new AbortController();
-    const done = this.#lead(item, (term) => this.#turn(item, term), end.signal)
+    const done = this.#lead(item, (term) => this.#serve(item, term), end.signal)
       .catch((error: unknown) => {
         if (!end.signal.aborted) this.#failed(error);
       })
@@ -57,7 +57,7 @@ export class ItemWorks {
   }
 
   /** Holds the item even if its work returns early, because the work would otherwise restart. */
-  async #turn(item: string, term: Term): Promise<void> {
+  async #serve(item: string, term: Term): Promise<void> {
     await this.#work(item, term);
     await abortable<never>(term.signal, () => () => {}).catch(() => {});
   }

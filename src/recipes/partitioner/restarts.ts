@@ -22,7 +22,7 @@ export function restarting(work: Work, source: object, path: string, clock: Cloc
       const [ending, loss] = [new LightSignal(), new LightSignal()];
       const ties = [anySignal([term.signal], ending), anySignal([term.lost], loss)];
       const own = workUnder('term', fence);
-      const turn = {
+      const ownTerm = {
         token: fence.token,
         signal: ending.native,
         get lost(): AbortSignal {
@@ -31,7 +31,7 @@ export function restarting(work: Work, source: object, path: string, clock: Cloc
       };
       try {
         // The term goes on after a return, and so does whatever the call has started.
-        return await own.enter(() => work(item, turn), currentWorks());
+        return await own.enter(() => work(item, ownTerm), currentWorks());
       } catch (error) {
         own.end(true);
         if (term.signal.aborted) return;

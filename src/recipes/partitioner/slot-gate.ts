@@ -26,7 +26,7 @@ import { ItemDivision, type Participant } from './division.ts';
  */
 
 /** Other processes see this as an ordinary candidate's name. */
-const MARK = 'slots-latch-';
+const SUFFIX = 'slots-latch-';
 /** The name of a candidate that locks single items. */
 const SINGLE = /(?<!slots-)latch--?\d+$/;
 /** The number of lock parents that are deleted concurrently. */
@@ -91,7 +91,7 @@ async function becomeCandidate(session: Session, parent: string, clock: Clock, s
   for (let hasParent = true; ; hasParent = false) {
     try {
       if (!hasParent) await createParent(session, parent, signal);
-      const prefix = childPath(parent, `_c_${uniqueId(session, clock.wall())}-${MARK}`);
+      const prefix = childPath(parent, `_c_${uniqueId(session, clock.wall())}-${SUFFIX}`);
       return await createOnce(session, prefix, '', { mode: 'ephemeralSequential' }, signal);
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error;

@@ -205,14 +205,14 @@ export class Claim implements Holder {
     return true;
   }
 
-  /** Makes the element available again after `delay` ms, after the others of its priority, but first in its line. */
+  /** Makes the element available again after `delay` ms, after the others of its priority, but first of its key. */
   delay(delay: number, attempts: number): Promise<void> {
     const { context, data } = this;
-    const { line, priority } = this.entry;
+    const { keyPrefix, priority } = this.entry;
     return this.#move(async (signal) => {
       await learnTime(context, signal);
       const name = delayedPrefix(timeOf(context).bound('most'), delay, priority, attempts);
-      const prefix = childPath(line === '' ? context.parents.delayed : context.parents.entries, line + name);
+      const prefix = childPath(keyPrefix === '' ? context.parents.delayed : context.parents.entries, keyPrefix + name);
       return arrivals(context, [{ from: this.path, prefix, data, id: this.#link }], signal);
     });
   }
@@ -260,9 +260,9 @@ export class Claim implements Holder {
     const recount: MultiOperation = { type: 'setData', path: this.context.parents.entries, data: null };
     const plan: Creates = async (planning) => {
       const created = await creates(planning);
-      // A view of a line must never lack its head (lines.ts). Otherwise the deletions make room in a quota.
-      const staysInLine = split(created[0].path)[0] === this.context.parents.entries;
-      return staysInLine ? [...created, ...this.#deletions, recount] : [...this.#deletions, ...created, recount];
+      // A view of a subqueue must never lack its head (subqueues.ts). Otherwise the deletions make room in a quota.
+      const staysInEntries = split(created[0].path)[0] === this.context.parents.entries;
+      return staysInEntries ? [...created, ...this.#deletions, recount] : [...this.#deletions, ...created, recount];
     };
     return this.removing(writeElement(this.context, { key: this.path, claim: this, plan }, signal));
   }

@@ -9,7 +9,7 @@ import { childPath } from '../runtime/znodes/own-znode.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { createQueueParent, notDone } from './generation.ts';
-import { byTurn, type ElementName, entryOf } from './layout.ts';
+import { byPosition, type ElementName, entryOf } from './layout.ts';
 import { enqueueAll, inBatches, type Move } from './moves.ts';
 
 /** The maximum number of elements that one call moves. */
@@ -58,7 +58,7 @@ export class Delays {
   readonly listing: ChildCache;
   readonly #context: QueueContext;
   readonly #resume: (entry: ElementName) => void;
-  readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a.entry, b.entry));
+  readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byPosition(a.entry, b.entry));
   /** The monotonic clock minus the ensemble's time. */
   #offset: number;
   /** The time has been read after the elements that were seen up to this moment. */
@@ -74,7 +74,7 @@ export class Delays {
     this.listing = new ChildCache(context, context.parents.delayed, {
       added: (name) => {
         const entry = entryOf(name);
-        if (entry?.line === '') this.add(entry);
+        if (entry?.keyPrefix === '') this.add(entry);
       },
       removed: (name) => this.remove(name),
     });
@@ -132,7 +132,7 @@ export class Delays {
     this.#isBlocked = false;
     const moves: Move[] = [];
     for (const { name, entry } of due) {
-      if (entry.line === '') moves.push({ from: childPath(context.parents.delayed, name), entry });
+      if (entry.keyPrefix === '') moves.push({ from: childPath(context.parents.delayed, name), entry });
       else {
         this.remove(name);
         this.#resume(entry);

@@ -8,9 +8,9 @@ import { failWhenStopped } from '../runtime/stopped.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { Delays } from './delays.ts';
-import { byTurn, type ElementName, entryOf, hasKey } from './layout.ts';
-import { type Candidate, Lines } from './lines.ts';
+import { byPosition, type ElementName, entryOf, hasKey } from './layout.ts';
 import type { Rejections } from './rejections.ts';
+import { type Candidate, Subqueues } from './subqueues.ts';
 
 /** An unused backlog drops its watches after between one and two times this long, in ms. */
 const IDLE = 5 * 60_000;
@@ -18,13 +18,13 @@ const IDLE = 5 * 60_000;
 /** One session's view of the available elements. While it has watches, all Queue objects of the session share it. */
 export class ElementBacklog {
   readonly #context: QueueContext;
-  readonly #free = new NamedHeap<Candidate>((a, b) => byTurn(a, b) || (a.promotion ?? 0) - (b.promotion ?? 0));
+  readonly #free = new NamedHeap<Candidate>((a, b) => byPosition(a, b) || (a.promotion ?? 0) - (b.promotion ?? 0));
   /** The available elements that the last caller skipped. They are not in `#free`, so that no search passes them again. */
   readonly #skipped = new Map<string, ElementName>();
   readonly #entries: ChildCache;
   readonly #taken: ChildCache;
   readonly #delays: Delays;
-  readonly #lines: Lines;
+  readonly #subqueues: Subqueues;
   readonly #listings: readonly ChildCache[];
   /** Settles when the last call of `first` does. */
   #last: Promise<unknown> = Promise.resolve();
@@ -42,8 +42,8 @@ export class ElementBacklog {
       removed: (name) => this.#removed(name),
     });
     this.#taken = new ChildCache(context, context.parents.taken, { added: update, removed: update });
-    this.#lines = new Lines(context, this.#entries, update);
-    this.#delays = new Delays(context, (entry) => this.#lines.promote(entry));
+    this.#subqueues = new Subqueues(context, this.#entries, update);
+    this.#delays = new Delays(context, (entry) => this.#subqueues.promote(entry));
     // Read claims before elements, so that an element completed in between is in neither list.
     this.#listings = [this.#taken, this.#entries, this.#delays.listing];
   }
@@ -90,9 +90,9 @@ export class ElementBacklog {
       for (;;) {
         await this.#refresh(signal);
         if (await this.#delays.release(signal)) await this.#refresh(signal);
-        if (!this.#lines.isSettled) await this.#lines.settle(signal);
+        if (!this.#subqueues.isSettled) await this.#subqueues.settle(signal);
         const found = this.#firstExcept(count, rejections.skipped(this.#entries));
-        if (found.length > 0 || this.#lines.isSettled) return found;
+        if (found.length > 0 || this.#subqueues.isSettled) return found;
       }
     });
     this.#last = finding.catch(() => {});
@@ -102,15 +102,15 @@ export class ElementBacklog {
   #added(name: string): void {
     const entry = entryOf(name);
     if (entry === undefined) return;
-    this.#lines.add(entry);
-    if (entry.line === '') this.#update(name, entry);
+    this.#subqueues.add(entry);
+    if (entry.keyPrefix === '') this.#update(name, entry);
     else if (entry.due > 0) this.#delays.add(entry);
   }
 
   #removed(name: string): void {
     const entry = hasKey(name) ? entryOf(name) : undefined;
     if (entry !== undefined) {
-      this.#lines.remove(entry);
+      this.#subqueues.remove(entry);
       this.#delays.remove(name);
     }
     this.#update(name);
@@ -118,7 +118,7 @@ export class ElementBacklog {
 
   #update(name: string, parsed?: ElementName): void {
     const isFree = this.#entries.has(name) && !this.#taken.has(name);
-    const entry = !isFree ? undefined : hasKey(name) ? this.#lines.head(name) : (parsed ?? entryOf(name));
+    const entry = !isFree ? undefined : hasKey(name) ? this.#subqueues.head(name) : (parsed ?? entryOf(name));
     this.#skipped.delete(name);
     if (entry === undefined) this.#free.remove(name);
     else this.#free.add(entry);

@@ -20,7 +20,7 @@ import { tagsOf } from './layout.ts';
 const SLACK = 64;
 /** How many tags are examined at a time. */
 const PAGE = 128;
-/** How many tags make a slice. Each takes a read, which needs no turn of the event loop in the process of a replica. */
+/** How many tags make a slice. Each takes a read, which does not yield in the process of a replica. */
 const SLICE = 16;
 /** How long a put waits for a sweep, in ms. Without any wait a short-lived producer would never make progress. */
 const PATIENCE = 250;

@@ -45,8 +45,8 @@ export const tagsOf = ({ marks }: QueueParents): string => childPath(marks, QUEU
 /** An element as its name describes it. */
 export interface ElementName {
   readonly name: string;
-  /** The start of the name, which the elements of one ordering key share (lines.ts). Empty without a key. */
-  readonly line: string;
+  /** The start of the name, which the elements of one ordering key share (subqueues.ts). Empty without a key. */
+  readonly keyPrefix: string;
   /** From 0 (highest) to 999. */
   readonly priority: number;
   readonly sequence: number;
@@ -78,17 +78,17 @@ export const delayedPrefix = (now: number, delay: number, priority: number, atte
  * A dead letter is numbered by the zxid of its claim and its position in that transaction, because its record needs the
  * name in the transaction that creates it.
  */
-export const deadLetterName = ({ line, priority }: ElementName, zxid: string, position: number): string =>
-  line + entryPrefix(priority) + zxid.padStart(20, '0') + digits(position, 2);
+export const deadLetterName = ({ keyPrefix, priority }: ElementName, zxid: string, position: number): string =>
+  keyPrefix + entryPrefix(priority) + zxid.padStart(20, '0') + digits(position, 2);
 
 /** Undefined for a znode that is not an element. */
 export function entryOf(name: string): ElementName | undefined {
   const match = ELEMENT_NAME.exec(name);
   if (match === null) return undefined;
-  const [, line, due = 0, delay = 0, priority, zeros, sequence] = match;
+  const [, keyPrefix, due = 0, delay = 0, priority, zeros, sequence] = match;
   return {
     name,
-    line,
+    keyPrefix,
     due: Number(due),
     delay: Number(delay),
     priority: Number(priority),
@@ -101,7 +101,7 @@ export function entryOf(name: string): ElementName | undefined {
 export const hasKey = (name: string): boolean => name.startsWith(KEY_PREFIX);
 
 /** The order in which elements are taken. The difference has 32 bits, so that negative numbers come last. */
-export const byTurn = (a: ElementName, b: ElementName): number =>
+export const byPosition = (a: ElementName, b: ElementName): number =>
   a.priority - b.priority || (a.sequence - b.sequence) | 0;
 
 /** For a create that has failed because the parent's counter produced a name in use. */

@@ -18,7 +18,7 @@ interface Departure {
 /** A move to `entries`. */
 export interface Move {
   readonly from: string;
-  readonly entry: Pick<ElementName, 'line' | 'priority' | 'attempts'>;
+  readonly entry: Pick<ElementName, 'keyPrefix' | 'priority' | 'attempts'>;
 }
 
 /**
@@ -57,9 +57,9 @@ export async function planEnqueue(
   // A tag is as old as its element, so this later read cannot miss it.
   const tags = await statOf(context, tagsOf(context.parents), signal);
   const links = tags?.numChildren ? await Promise.all(moves.map(({ from }) => linkAt(context, from, signal))) : [];
-  const elements = moves.flatMap(({ from, entry: { line, priority, attempts } }, i) => {
+  const elements = moves.flatMap(({ from, entry: { keyPrefix, priority, attempts } }, i) => {
     const znode = znodes[i];
-    const prefix = childPath(context.parents.entries, line + entryPrefix(priority, attempts));
+    const prefix = childPath(context.parents.entries, keyPrefix + entryPrefix(priority, attempts));
     return znode === undefined ? [] : { from, prefix, data: znode.data, id: ownLink(links[i], znode.stat.czxid) };
   });
   const deletions = elements.map(({ from }): MultiOperation => ({ type: 'delete', path: from }));

@@ -21,7 +21,7 @@ const MAX_HEADER = 6 * MAX_KEY_LENGTH + 3;
 /** An ordering key as it is stored. */
 export interface StoredKey {
   /** The start of the element's name. */
-  readonly line: string;
+  readonly keyPrefix: string;
   readonly header: string;
 }
 
@@ -38,7 +38,7 @@ export function storedKey(key: string, path: string): StoredKey {
   if (key.length > MAX_KEY_LENGTH)
     throw badArgument(`an orderingKey of ${key.length} characters exceeds the limit of ${MAX_KEY_LENGTH}`, path);
   const header = `${JSON.stringify(key)}\n`;
-  return { line: `${KEY_PREFIX}${toHex(sha1(Buffer.from(header)).subarray(0, HASH_BYTES))}-`, header };
+  return { keyPrefix: `${KEY_PREFIX}${toHex(sha1(Buffer.from(header)).subarray(0, HASH_BYTES))}-`, header };
 }
 
 /** The result is no view of the Buffer pool, because many puts can be pending. */
@@ -46,9 +46,9 @@ export const withHeader = ({ header }: StoredKey, encoded: Uint8Array | string):
   typeof encoded === 'string' ? header + encoded : new Uint8Array(Buffer.concat([Buffer.from(header), encoded]));
 
 /** Splits an element's data. If an operator has replaced the header too, all of the data is the value. */
-export function payloadOf(entry: Pick<ElementName, 'line'> | undefined, stored: Uint8Array | null): Payload {
+export function payloadOf(entry: Pick<ElementName, 'keyPrefix'> | undefined, stored: Uint8Array | null): Payload {
   const data = stored ?? new Uint8Array();
-  const end = entry?.line && data[0] === QUOTE ? data.subarray(0, MAX_HEADER).indexOf(NEWLINE) : -1;
+  const end = entry?.keyPrefix && data[0] === QUOTE ? data.subarray(0, MAX_HEADER).indexOf(NEWLINE) : -1;
   const orderingKey = end < 0 ? undefined : orUndefined((): string => JSON.parse(text.decode(data.subarray(0, end))));
   return { orderingKey, data: orderingKey === undefined ? data : data.subarray(end + 1) };
 }

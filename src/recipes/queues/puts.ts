@@ -36,7 +36,7 @@ export interface Batch {
   readonly priority: number;
   /** In ms; 0 for elements that are available immediately. */
   readonly delay: number;
-  readonly line: ElementName['line'];
+  readonly keyPrefix: ElementName['keyPrefix'];
   /** The id of its only element. */
   readonly id?: CallerId;
   /** The paths of the elements that the same transaction completes first. They leave their ids and their room. */
@@ -78,8 +78,8 @@ export const UNBOUNDED: Capacity = { free: Number.POSITIVE_INFINITY };
 const ID_UNIT_BYTES = 6;
 
 /** The estimated size of a batch in a transaction. */
-export function bytesOf({ entries }: QueueParents, { elements, line, id }: Batch): number {
-  const overhead = OPERATION_BYTES + entries.length + line.length;
+export function bytesOf({ entries }: QueueParents, { elements, keyPrefix, id }: Batch): number {
+  const overhead = OPERATION_BYTES + entries.length + keyPrefix.length;
   const ofLink = id === undefined ? 0 : 4 * overhead + 3 * ID_UNIT_BYTES * id.id.length;
   return elements.reduce((sum, { length }) => sum + length + overhead, ofLink);
 }
@@ -177,9 +177,9 @@ async function addCreates(
     let next = isNumbered ? await reserveNumbers(context, directory, count, signal, expected) : 0;
     if (isNumbered && expected !== undefined) versionAfter = (expected + 1) | 0;
     for (const put of own) {
-      const { elements, priority, delay, line, id } = put.batch;
+      const { elements, priority, delay, keyPrefix, id } = put.batch;
       const name = delay === 0 ? entryPrefix(priority) : delayedPrefix(timeOf(context).bound('most'), delay, priority);
-      const path = childPath(directory, line + name);
+      const path = childPath(directory, keyPrefix + name);
       const creates = elements.map(
         (data): MultiOperation =>
           isNumbered

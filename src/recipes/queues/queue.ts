@@ -384,11 +384,11 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   async #writeById(write: typeof removeElement, id: string, options: WriteOptions | undefined): Promise<boolean> {
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
     return inCallOrder(this.#part, { id, isRemoval: true }, (earlier) => {
-      const inTurn = async (context: QueueContext, signal: AbortSignal): Promise<boolean> => {
+      const inOrder = async (context: QueueContext, signal: AbortSignal): Promise<boolean> => {
         if (earlier !== undefined) await until(signal, earlier);
         return write(context, id, signal);
       };
-      return this.#work(options, inTurn, WRITE);
+      return this.#work(options, inOrder, WRITE);
     });
   }
 
@@ -410,7 +410,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     const values = elements.map((element) => encoded(this.#codec, element, this.#path));
     return {
       elements: key === undefined ? values : values.map((value) => withHeader(key, value)),
-      line: key?.line ?? '',
+      keyPrefix: key?.keyPrefix ?? '',
       priority,
       delay: checkedDelay(delay),
       id: id === undefined ? undefined : { id: checkedLength('an id', id), keep: checkedDelay(keepId ?? 0, 'keepId') },

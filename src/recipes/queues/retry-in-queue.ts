@@ -1,4 +1,4 @@
-import { MARKS } from '../../base/model/recipe-names.ts';
+import { SUFFIXES } from '../../base/model/recipe-names.ts';
 import { firstOf } from '../../io/async/waits.ts';
 import type { EntryKind, QueueEntry } from '../locks/entries.ts';
 import { Ticket } from '../locks/ticket.ts';
@@ -14,7 +14,7 @@ import { unlessMissing } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 
 /** A ticket's name ends in this marker and its sequence number. */
-const NEXT: EntryKind = { mark: MARKS.next, waitsFor: [MARKS.next] };
+const NEXT: EntryKind = { suffix: SUFFIXES.next, waitsFor: [SUFFIXES.next] };
 
 /**
  * How long the head of the wait queue has to act, in ms, in case its process is stalled. The second client tries after
@@ -52,9 +52,10 @@ async function waitWithTicket<T>(
   signal: AbortSignal,
 ): Promise<T | undefined> {
   const { session, clock } = context;
-  const ticket = await Ticket.take(session, waitQueue, `${uniqueId(session, clock.wall())}-${NEXT.mark}`, null, signal);
+  const name = `${uniqueId(session, clock.wall())}-${NEXT.suffix}`;
+  const ticket = await Ticket.take(session, waitQueue, name, null, signal);
   const listBefore = (): Promise<readonly QueueEntry[] | undefined> =>
-    unlessMissing(ticket.before(NEXT, [NEXT.mark], signal));
+    unlessMissing(ticket.before(NEXT, [NEXT.suffix], signal));
   const detect = (paths: readonly string[]): ChangeDetector =>
     new ChangeDetector(session, paths, ['created', 'childrenChanged']);
   const sleep = (changed: ChangeDetector, until: AbortSignal): Promise<void> => idle((own) => changed.next(own), until);

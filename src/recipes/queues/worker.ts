@@ -105,7 +105,7 @@ export class Worker<T> {
   readonly #parked = new Set<Claim>();
   /** The elements whose handler has not returned. The next ones are claimed while the others are being completed. */
   readonly #busy = new TransientMap<Claim, true>();
-  /** The busy elements whose handler is about to be called, or was called in this turn of the event loop. */
+  /** The busy elements whose handler is about to be called, or was called in this iteration of the event loop. */
   readonly #starting = new TransientMap<Claim, true>();
   readonly #shortage: Shortage;
   #wake = (): void => {};
@@ -243,8 +243,8 @@ export class Worker<T> {
 
   async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
     const attempt = claim.attempts + 1;
-    // The claiming loop waits for the end of this turn of the event loop. Handlers that return at once have then freed
-    // their slots, and one claim refills them all.
+    // The claiming loop waits for the end of this iteration of the event loop. Handlers that return at once have then
+    // freed their slots, and one claim refills them all.
     claim.context.clock.defer(() => this.#starting.delete(claim) && this.#wake());
     let refunding: Promise<void> | undefined;
     const isRefundable = this.#attempts > 1 && claim.refunds < MAX_REFUNDS;

@@ -53,7 +53,7 @@ class CallAdmission {
     if (this.#running >= BURST && this.#window === Number.POSITIVE_INFINITY && Number.isFinite(wait.deadline))
       this.#limit(this.#running);
     if (this.#queues === undefined) this.#running++;
-    else await this.#turn(this.#queues.fresh, wait);
+    else await this.#enqueue(this.#queues.fresh, wait);
     const { spent } = wait;
     try {
       const result = await work();
@@ -67,14 +67,14 @@ class CallAdmission {
     }
   }
 
-  async #turn(waiters: Fifo<Waiter>, wait: Wait): Promise<void> {
+  async #enqueue(waiters: Fifo<Waiter>, wait: Wait): Promise<void> {
     let admit!: () => void;
-    const turn = new Promise<void>((resolve) => (admit = resolve));
+    const admitted = new Promise<void>((resolve) => (admit = resolve));
     const waiter = { wait, admit, isAdmitted: false };
     waiters.push(waiter);
     this.#admit();
     try {
-      await until(wait.signal, turn);
+      await until(wait.signal, admitted);
     } catch (error) {
       if (waiter.isAdmitted) this.#leave();
       throw error;

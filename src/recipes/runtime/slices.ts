@@ -5,7 +5,8 @@ import { type ClockScope, oneIn } from './clock-scope.ts';
 /*
  * Recipes share their event loop with a replica, which must answer its peers in time. So work that grows with the number
  * of elements or recipes is done in *slices* of under a millisecond: some items of a list, or the wake-up of one recipe.
- * The recipes of a session share one budget of slices per turn, because a thousand short lists block like a long one.
+ * The recipes of a session share one budget of slices per iteration of the event loop, because a thousand short lists
+ * block like a long one.
  */
 
 /** Work that yields after each item. Anything can change while it is suspended. */
@@ -22,25 +23,25 @@ class Budget {
   }
 
   take(): Promise<void> | undefined {
-    if (this.#spent >= THRESHOLDS.recipeTurnSlices) return new Promise((resolve) => this.#waiting.push(resolve));
+    if (this.#spent >= THRESHOLDS.recipeSlices) return new Promise((resolve) => this.#waiting.push(resolve));
     this.#spend(1);
     return undefined;
   }
 
   #spend(slices: number): void {
     this.#spent += slices;
-    if (this.#spent >= THRESHOLDS.recipeTurnSlices) this.#clock.defer(() => this.#renew());
+    if (this.#spent >= THRESHOLDS.recipeSlices) this.#clock.defer(() => this.#renew());
   }
 
   #renew(): void {
-    const admitted = this.#waiting.splice(0, THRESHOLDS.recipeTurnSlices);
+    const admitted = this.#waiting.splice(0, THRESHOLDS.recipeSlices);
     this.#spent = 0;
     this.#spend(admitted.length);
     for (const resume of admitted) resume();
   }
 }
 
-/** Await this before a slice. Callers continue in order, in this turn if its budget allows. */
+/** Await this before a slice. Callers continue in order, in this iteration if its budget allows. */
 export const nextSlice = (scope: ClockScope): Promise<void> | undefined => oneIn(scope, Budget).take();
 
 /** Runs `steps` to their end, unless `isWanted` is false after a pause. The first slice runs before this returns. */

@@ -27,10 +27,10 @@ export function checkDialect(expression: string, source: object): void {
 
 /** AWS and Quartz require a `?` in one day field, so its position tells them apart. */
 function problemOf(fields: readonly string[]): string | undefined {
-  const marks = fields.flatMap((field, at) => (field.includes('?') ? [at] : []));
-  if (marks.length === 0 || fields.length < 5 || fields.length > 7) return undefined;
+  const blanks = fields.flatMap((field, at) => (field.includes('?') ? [at] : []));
+  if (blanks.length === 0 || fields.length < 5 || fields.length > 7) return undefined;
   const isQuartz = fields.length === 7;
-  if (isQuartz || (fields.length === 6 && marks.every((at) => at === 2 || at === 4))) {
+  if (isQuartz || (fields.length === 6 && blanks.every((at) => at === 2 || at === 4))) {
     const bare = fields
       .join(' ')
       .replace(/^cron\((.*)\)$/, '$1')
@@ -40,7 +40,7 @@ function problemOf(fields: readonly string[]): string | undefined {
     return `${dialect}. Write ${quoted(withNames(bare.slice(0, -1), 1))}${year}`;
   }
   const [ofMonth, ofWeek] = [fields.length - 3, fields.length - 1];
-  if (marks.some((at) => at !== ofMonth && at !== ofWeek))
+  if (blanks.some((at) => at !== ofMonth && at !== ofWeek))
     return `has a "?" outside its day fields. Write ${quoted(fields)} for every value of that field`;
   const numbers = fields[ofWeek].match(WEEKDAY_NUMBER)?.map(Number);
   if (numbers === undefined) return undefined;

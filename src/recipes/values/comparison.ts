@@ -152,25 +152,25 @@ function originsOf(stored: readonly unknown[], before: readonly unknown[], after
   };
   const equals = Map.groupBy([...free].reverse(), (i) => keyOf(before[i]));
   match((element) => equals.get(keyOf(element))?.pop());
-  const matchBy = (marksAt: (i: number) => string[]): void => {
+  const matchBy = (traitsAt: (i: number) => string[]): void => {
     const owners = new Map<string, number[]>();
-    for (const i of free) for (const mark of marksAt(i)) getOrAdd(owners, mark, () => []).push(i);
+    for (const i of free) for (const trait of traitsAt(i)) getOrAdd(owners, trait, () => []).push(i);
     match((element) => {
-      const votes = marksOf(element).flatMap((mark) => (owners.get(mark)?.length === 1 ? owners.get(mark)! : []));
+      const votes = traitsOf(element).flatMap((trait) => (owners.get(trait)?.length === 1 ? owners.get(trait)! : []));
       const ranking = [...Map.groupBy(votes, (i) => i).values()].sort((a, b) => b.length - a.length);
       return ranking[0]?.[0];
     });
   };
   // A new element often shares a flag with an old one, but rarely a converted field.
-  matchBy((i) => [...new Set(marksOf(before[i])).difference(new Set(marksOf(stored[i])))]);
-  matchBy((i) => marksOf(before[i]));
+  matchBy((i) => [...new Set(traitsOf(before[i])).difference(new Set(traitsOf(stored[i])))]);
+  matchBy((i) => traitsOf(before[i]));
   const rest = [...free].reverse();
   match(() => rest.pop());
   return origins;
 }
 
 /** The simple fields of an element, such as its id. */
-function marksOf(element: unknown): string[] {
+function traitsOf(element: unknown): string[] {
   if (!hasFields(element)) return [];
   return Object.entries(element).flatMap(([name, value]) => (isObject(value) ? [] : `${name}=${String(value)}`));
 }

@@ -6,11 +6,11 @@ import {
   idPrefixOf,
   MAP_INTERNALS,
   MARKER_PREFIX,
-  MARKS,
   PARTITIONER,
   QUEUE,
   QUEUE_MARKS,
   SCHEDULE,
+  SUFFIXES,
   TURNS,
   VOTE_PREFIX,
 } from '../../base/model/recipe-names.ts';
@@ -61,7 +61,8 @@ export function isTicket(path: string): boolean {
   // Apache ZooKeeper's numbers can be negative, but this leader's are not.
   const stem = /^(.*)\d{10}$/.exec(name)?.[1];
   return (
-    stem !== undefined && (directory.startsWith(TURNS) || Object.values(MARKS).some((mark) => stem.endsWith(mark)))
+    stem !== undefined &&
+    (directory.startsWith(TURNS) || Object.values(SUFFIXES).some((suffix) => stem.endsWith(suffix)))
   );
 }
 

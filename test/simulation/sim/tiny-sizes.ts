@@ -90,7 +90,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   setWatchesBytes: [1, 40],
   clientKeptBytes: [0],
   recipeSliceItems: [1, 3],
-  recipeTurnSlices: [1, 2],
+  recipeSlices: [1, 2],
 };
 
 /**

@@ -1,4 +1,4 @@
-import { byTurn, type ElementName, entryOf, type QueueParents } from '../../../recipes/queues/layout.ts';
+import { byPosition, type ElementName, entryOf, type QueueParents } from '../../../recipes/queues/layout.ts';
 import { childPath } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { type Cursor, type Order, PageSelection } from './paging.ts';
 import { elementAt } from './queue-elements.ts';
@@ -7,7 +7,7 @@ import type { ElementView, ListName, Page, QueueView } from './views.ts';
 
 /* The elements of a queue that have yet to run. Their names alone decide their list and their position. */
 
-const byDue: Order = (a, b) => a.due - b.due || byTurn(a, b) || Number(a.name > b.name) - Number(a.name < b.name);
+const byDue: Order = (a, b) => a.due - b.due || byPosition(a, b) || Number(a.name > b.name) - Number(a.name < b.name);
 
 /** A consumer moves an element that is due behind the available ones of its priority, whose `due` is 0. */
 const byPriority: Order = (a, b) => a.priority - b.priority || byDue(a, b);

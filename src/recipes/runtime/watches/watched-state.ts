@@ -65,7 +65,7 @@ class WatchedState<T> {
   }
 
   /** Records that the znode does not exist. It then has no watch. */
-  markDeleted(): void {
+  noteDeletion(): void {
     this.#update(null);
   }
 
@@ -88,7 +88,7 @@ class WatchedState<T> {
   readonly #changed = ({ type }: WatchEvent): void => {
     this.events++;
     if (type === 'created') this.creations++;
-    if (type === 'deleted') this.markDeleted();
+    if (type === 'deleted') this.noteDeletion();
     else if (this.#waiting.size > 0) this.#refresh();
     else this.#evict();
   };
@@ -143,7 +143,7 @@ export function watchedZnode(session: Session, path: string): ZnodeData | undefi
  * other tasks can continue immediately.
  */
 export function announceDeletion(session: Session, path: string): void {
-  cacheOf(session).data.get(path)?.markDeleted();
+  cacheOf(session).data.get(path)?.noteDeletion();
 }
 
 /**

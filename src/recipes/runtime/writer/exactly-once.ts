@@ -55,20 +55,20 @@ export async function exactlyOnce(
   const { signal, incarnation } = conditions;
   const markers = runtimeOf(session).one(Markers);
   for (;;) {
-    const mark = await markers.take(location, signal);
+    const marker = await markers.take(location, signal);
     let isIntact = true;
     try {
       // A marker that existed at the read is deleted with its parent, which makes the transaction fail.
-      if (incarnation !== undefined && compareZxid(mark.czxid, incarnation.pzxid) > 0)
+      if (incarnation !== undefined && compareZxid(marker.czxid, incarnation.pzxid) > 0)
         await checkIncarnation(session, location.parent, incarnation, signal);
-      return await execute(session, mark, operations, conditions);
+      return await execute(session, marker, operations, conditions);
     } catch (error) {
-      isIntact = isRefusal(error) && error.path !== mark.path;
-      const wasDeleted = isRefusal(error) && error.path === mark.path && error.code === 'NO_NODE';
+      isIntact = isRefusal(error) && error.path !== marker.path;
+      const wasDeleted = isRefusal(error) && error.path === marker.path && error.code === 'NO_NODE';
       if (!wasDeleted) throw error;
     } finally {
-      if (isIntact && mark.version < LAST_VERSION) markers.giveBack(mark);
-      else markers.discard(mark);
+      if (isIntact && marker.version < LAST_VERSION) markers.giveBack(marker);
+      else markers.discard(marker);
     }
   }
 }
@@ -86,13 +86,13 @@ async function checkIncarnation(
 
 async function execute(
   session: Session,
-  mark: Marker,
+  marker: Marker,
   operations: readonly MultiOperation[],
   { signal, fences = [], sections = [], increments = 0, verify, sending, payer, applied }: Conditions,
 ): Promise<Verdict> {
   const guards = guardsOf(fences);
   const manifest = sections.length > 1 || increments > 0 ? manifestOf(sections) : null;
-  const count: MultiOperation = { type: 'setData', path: mark.path, data: manifest, version: mark.version };
+  const count: MultiOperation = { type: 'setData', path: marker.path, data: manifest, version: marker.version };
   /** The result of `count`, unless its reply was lost. */
   let counted: MultiResult | undefined;
   let isLost = false;
@@ -120,25 +120,25 @@ async function execute(
       isLost ||= error.outcome === 'unknown';
       if (isTransient(error)) continue;
       if (!(error instanceof MultiError)) throw isLost ? lost(error) : error;
-      const [ofMark, ...results] = error.results;
-      if (ofMark === null) throw guardError(results.slice(0, guards.length)) ?? refused(results.slice(guards.length));
-      if (ofMark.code === 'BAD_VERSION' && isLost) break;
-      throw isLost ? lost(ofMark) : ofMark;
+      const [ofMarker, ...results] = error.results;
+      if (ofMarker === null) throw guardError(results.slice(0, guards.length)) ?? refused(results.slice(guards.length));
+      if (ofMarker.code === 'BAD_VERSION' && isLost) break;
+      throw isLost ? lost(ofMarker) : ofMarker;
     }
   }
-  mark.version++;
+  marker.version++;
   if (objection !== undefined && counted !== undefined) throw objection;
   if (counted?.type === 'setData') applied?.(counted.stat.mzxid);
-  else applied?.((await statAt(session, mark.path, signal).catch(() => null))?.mzxid);
+  else applied?.((await statAt(session, marker.path, signal).catch(() => null))?.mzxid);
   const isWhole = manifest === null || (counted?.type === 'setData' && counted.stat.dataLength === manifest.length);
   if (isWhole && objection === undefined) return ALL_APPLIED;
   // The replica of this process has the marker already, unless it is still catching up.
-  const local = internalsOf(session).peek?.(mark.path);
-  const data = local?.stat.version === mark.version ? local.text() : await dataOf(session, mark, signal);
+  const local = internalsOf(session).peek?.(marker.path);
+  const data = local?.stat.version === marker.version ? local.text() : await dataOf(session, marker, signal);
   if (data === WITHDRAWN) throw objection;
   const verdict = verdictIn(data);
   if (verdict.counts.length === increments) return verdict;
-  throw lost(new ZabError('BAD_VERSION', 'BAD_VERSION: another client has written the marker', 'unknown', mark.path));
+  throw lost(new ZabError('BAD_VERSION', 'BAD_VERSION: another client has written the marker', 'unknown', marker.path));
 }
 
 async function dataOf(session: Session, { path }: Marker, signal: AbortSignal | undefined): Promise<string> {

@@ -32,10 +32,10 @@ interface LatePlanner<Call> {
 }
 
 /** Whether the work of a call was lost since the call was last planned. */
-export const turnsLate = ({ judgesLateCalls }: LatePlanner<never>, { works, late }: WriteCall): boolean =>
+export const hasBecomeLate = ({ judgesLateCalls }: LatePlanner<never>, { works, late }: WriteCall): boolean =>
   works !== undefined && late === undefined && judgesLateCalls === true && isLate(works);
 
-export function markLate<Call extends WriteCall>(planner: LatePlanner<Call>, call: Call): void {
+export function treatAsLate<Call extends WriteCall>(planner: LatePlanner<Call>, call: Call): void {
   const { works, write } = call;
   if (write.addition !== undefined && isOverwritten(works!, planner.pathsOf!(call)[0])) call.works = undefined;
   else call.late = works;

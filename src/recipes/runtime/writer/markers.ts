@@ -38,7 +38,7 @@ export interface Marker {
 
 interface Waiter {
   readonly location: MarkerLocation;
-  readonly resolve: (mark: Marker) => void;
+  readonly resolve: (marker: Marker) => void;
   readonly reject: (error: unknown) => void;
   isOver: boolean;
 }
@@ -65,7 +65,7 @@ class Pool {
     return this.waiting.peek();
   }
 
-  get needsMark(): boolean {
+  get needsMarker(): boolean {
     const hasCapacity = this.size < MAX_PER_PARENT && this.size * this.weight < BUDGET / 8;
     return hasCapacity && this.first !== undefined && this.waiting.length > this.creating;
   }
@@ -130,31 +130,31 @@ export class Markers {
   }
 
   /** For a marker whose version is known. */
-  giveBack(mark: Marker): void {
-    const othersWait = this.#queued.size > (this.#queued.has(mark.pool) ? 1 : 0);
-    if (othersWait && !mark.isUndeletable) this.#delete(mark, true);
-    else this.#offer(mark);
+  giveBack(marker: Marker): void {
+    const othersWait = this.#queued.size > (this.#queued.has(marker.pool) ? 1 : 0);
+    if (othersWait && !marker.isUndeletable) this.#delete(marker, true);
+    else this.#offer(marker);
   }
 
   /** For a marker that is gone, or whose version is unknown. */
-  discard(mark: Marker): void {
-    this.#delete(mark, false);
+  discard(marker: Marker): void {
+    this.#delete(marker, false);
   }
 
-  #offer(mark: Marker): void {
-    const { pool } = mark;
-    if (pool.first !== undefined) return pool.waiting.shift()!.resolve(mark);
+  #offer(marker: Marker): void {
+    const { pool } = marker;
+    if (pool.first !== undefined) return pool.waiting.shift()!.resolve(marker);
     this.#queued.delete(pool);
-    mark.idleSince = this.#clock.now();
-    pool.free.push(mark);
-    if (!mark.isUndeletable) this.#idle.add(mark);
+    marker.idleSince = this.#clock.now();
+    pool.free.push(marker);
+    if (!marker.isUndeletable) this.#idle.add(marker);
     this.#evict();
     this.#planSweep();
   }
 
   /** Queues a parent that needs a marker, drops one that is unused, and distributes the free capacity. */
   #review(changed: Pool): void {
-    if (changed.needsMark) this.#queued.add(changed);
+    if (changed.needsMarker) this.#queued.add(changed);
     else this.#queued.delete(changed);
     if (changed.size === 0 && changed.first === undefined && this.#pools.get(changed.parent) === changed) {
       this.#pools.delete(changed.parent);
@@ -162,8 +162,8 @@ export class Markers {
     while (this.#used < BUDGET && this.#queued.size > 0) {
       const [pool] = this.#queued;
       this.#queued.delete(pool);
-      if (pool.needsMark) this.#add(pool);
-      if (pool.needsMark) this.#queued.add(pool);
+      if (pool.needsMarker) this.#add(pool);
+      if (pool.needsMarker) this.#queued.add(pool);
     }
   }
 
@@ -210,10 +210,10 @@ export class Markers {
     return undefined;
   }
 
-  async #delete(mark: Marker, isIntact: boolean): Promise<void> {
-    const { pool } = mark;
-    const weight = mark.isUndeletable ? 0 : pool.weight;
-    const removal = remove(this.#session, mark.path);
+  async #delete(marker: Marker, isIntact: boolean): Promise<void> {
+    const { pool } = marker;
+    const weight = marker.isUndeletable ? 0 : pool.weight;
+    const removal = remove(this.#session, marker.path);
     this.#leaving += weight;
     pool.size--;
     this.#review(pool);
@@ -226,19 +226,19 @@ export class Markers {
     if (isRefused && isIntact) {
       const home = getOrAdd(this.#pools, pool.parent, () => pool);
       home.size++;
-      this.#offer({ ...mark, pool: home, isUndeletable: true });
+      this.#offer({ ...marker, pool: home, isUndeletable: true });
     }
     this.#review(pool);
   }
 
   /** Deletes the markers last used before `time`, and further ones while usage is above the high-water mark. */
   #evict(time = Number.NEGATIVE_INFINITY): void {
-    for (const mark of this.#idle) {
-      if (mark.idleSince > time && this.#used - this.#leaving <= HIGH_WATER) return;
-      const { free } = mark.pool;
-      this.#idle.delete(mark);
-      free.splice(free.indexOf(mark), 1);
-      this.#delete(mark, true);
+    for (const marker of this.#idle) {
+      if (marker.idleSince > time && this.#used - this.#leaving <= HIGH_WATER) return;
+      const { free } = marker.pool;
+      this.#idle.delete(marker);
+      free.splice(free.indexOf(marker), 1);
+      this.#delete(marker, true);
     }
   }
 

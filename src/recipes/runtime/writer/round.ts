@@ -8,7 +8,7 @@ import { inSession } from '../in-session.ts';
 import { hasCode, isRefusal, synced } from '../retry.ts';
 import { CONFLICT, compareAndSet } from './compare-and-set.ts';
 import type { Lane } from './lane.ts';
-import { markLate, recordCalls, turnsLate } from './late-writes.ts';
+import { hasBecomeLate, recordCalls, treatAsLate } from './late-writes.ts';
 import type { Latency } from './latency.ts';
 import type { Next, Plan } from './plan.ts';
 import { CONFLICTS, PlanTransaction, type TransactionTerms } from './transaction.ts';
@@ -242,7 +242,7 @@ export class Round<Call extends WriteCall> {
             calls.filter(({ mayBeApplied }) => mayBeApplied),
             error,
           );
-        if (transaction.isAborted || calls.some((call) => turnsLate(this.#planner, call))) return undefined;
+        if (transaction.isAborted || calls.some((call) => hasBecomeLate(this.#planner, call))) return undefined;
         if (!isRefusal(error) || plan.refused === undefined) throw error;
         return plan.refused(
           error,
@@ -274,7 +274,7 @@ export class Round<Call extends WriteCall> {
       for (let call = lane.first, next = call; call !== undefined; call = next) {
         next = call.next;
         if (calls[0]?.isAlone) return calls;
-        if (turnsLate(this.#planner, call)) markLate(this.#planner, call);
+        if (hasBecomeLate(this.#planner, call)) treatAsLate(this.#planner, call);
         if (calls.length >= limit || (call.isAlone && calls.length > 0)) break;
         if (this.isBlind && !call.isBlind) {
           // Increments join the round of an update behind them, which would otherwise wait for theirs.

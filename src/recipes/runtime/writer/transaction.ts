@@ -13,7 +13,7 @@ import { refusal } from '../errors.ts';
 import { isRefusal } from '../retry.ts';
 import { atMostOnce } from './at-most-once.ts';
 import { exactlyOnce } from './exactly-once.ts';
-import { turnsLate } from './late-writes.ts';
+import { hasBecomeLate } from './late-writes.ts';
 import type { MarkerLocation } from './markers.ts';
 import type { Plan, Refusal, Section } from './plan.ts';
 import type { RetryReason, TransactionState, WriteCall } from './write-call.ts';
@@ -112,7 +112,8 @@ export class PlanTransaction<Call extends WriteCall> {
     const verify = (): void => {
       for (const call of calls) {
         call.write.check?.();
-        if (turnsLate(this.#terms, call)) throw refusal('ENDED_HOLD', 'the work was lost after its write was planned');
+        if (hasBecomeLate(this.#terms, call))
+          throw refusal('ENDED_HOLD', 'the work was lost after its write was planned');
       }
       verifyPlan?.();
     };

@@ -6,7 +6,7 @@ type LockMutant = RecipeMutant<keyof typeof rules>;
 const line = 'src/recipes/locks/ticket.ts';
 const hold = 'src/recipes/locks/hold.ts';
 const semaphore = 'src/recipes/locks/semaphore.ts';
-const pool = 'src/recipes/locks/lease-pool.ts';
+const pool = 'src/recipes/locks/permit-pool.ts';
 const presence = 'src/recipes/runtime/watches/presence.ts';
 const multiLock = 'src/recipes/locks/multi-lock.ts';
 const layouts = 'src/recipes/locks/layouts.ts';
@@ -56,7 +56,7 @@ const inLocks: readonly LockMutant[] = [
     why: 'a writer must also wait for the other readers',
     rule: 'readWriteLock',
     file: line,
-    find: 'family.every((mark) => kind.waitsFor.includes(mark))',
+    find: 'family.every((suffix) => kind.waitsFor.includes(suffix))',
     replace: 'family.length > 0',
     seeds: 10,
   },
@@ -83,8 +83,8 @@ const inLocks: readonly LockMutant[] = [
     why: 'a write lock is exclusive',
     rule: 'readWriteLock',
     file: layouts,
-    find: 'waitsFor: [MARKS.kazooLock, MARKS.kazooRead]',
-    replace: 'waitsFor: [MARKS.kazooLock]',
+    find: 'waitsFor: [SUFFIXES.kazooLock, SUFFIXES.kazooRead]',
+    replace: 'waitsFor: [SUFFIXES.kazooLock]',
     seeds: 10,
   },
   {
@@ -131,8 +131,8 @@ const inSemaphores: readonly LockMutant[] = [
     why: 'one transaction creates the lease and deletes the waiter znode',
     rule: 'semaphore',
     file: pool,
-    find: 'session.multi([...parents, lease, ...ticket.passing()])',
-    replace: 'ticket.pass().then(() => session.multi([...parents, lease]))',
+    find: 'session.multi([...parents, permit, ...ticket.passing()])',
+    replace: 'ticket.pass().then(() => session.multi([...parents, permit]))',
     seeds: 10,
   },
   {

@@ -44,8 +44,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'its calls are applied twice',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: "if (ofMark.code === 'BAD_VERSION' && isLost) break;",
-    replace: "if (ofMark.code === 'BAD_VERSION' && isLost) throw ofMark;",
+    find: "if (ofMarker.code === 'BAD_VERSION' && isLost) break;",
+    replace: "if (ofMarker.code === 'BAD_VERSION' && isLost) throw ofMarker;",
     seeds: 40,
   },
 ];

@@ -7,7 +7,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a transaction whose answer was lost is carried out twice',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: 'data: manifest, version: mark.version }',
+    find: 'data: manifest, version: marker.version }',
     replace: 'data: manifest }',
     seeds: 40,
   },

@@ -152,7 +152,7 @@ describe.each(Object.entries(EXCLUSIVE))('the waits of %s', (_name, make) => {
   it('name the path and the obstacle in a timeout', async () => {
     await sim.run(of(a, 'host-7').acquire());
     const message = expect.stringMatching(
-      /\/app\/x: timed out after 500 ms: (queued behind "host-7"|all 1 leases are taken)/,
+      /\/app\/x: timed out after 500 ms: (queued behind "host-7"|all 1 permits are taken)/,
     );
     await expect(sim.run(of(b, 'b').acquire({ timeout: 500 }))).rejects.toMatchObject({ path: '/app/x', message });
   });

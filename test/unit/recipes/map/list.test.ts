@@ -127,7 +127,7 @@ it('a map lists the state of a restored backup', async () => {
 });
 
 it('the index follows a burst and an opening in slices, without a call of list', async () => {
-  Object.assign(THRESHOLDS, { recipeSliceItems: 5, recipeTurnSlices: 2 });
+  Object.assign(THRESHOLDS, { recipeSliceItems: 5, recipeSlices: 2 });
   const { set } = BTree.prototype;
   let [inTurn, most] = [0, 0];
   const added = vi.spyOn(BTree.prototype, 'set').mockImplementation(function (this: BTree, ...args) {
@@ -152,7 +152,7 @@ it('the index follows a burst and an opening in slices, without a call of list',
 it('the backlog of the index stays bounded while keys come and go faster than it follows', async () => {
   const map = await open();
   // Without a budget, no slice runs.
-  Object.assign(THRESHOLDS, { recipeTurnSlices: 0 });
+  Object.assign(THRESHOLDS, { recipeSlices: 0 });
   for (const key of numbered(30)) await run(map.set(key, '').then(() => map.delete(key)));
   await fill(map, ['a']);
   const removed = vi.spyOn(BTree.prototype, 'delete');

@@ -17,7 +17,7 @@ const TURN = 5 * (2 + 2 + 1);
 const bed = new QueueBed();
 const { run, open, queueOf, namesIn } = bed;
 
-beforeEach(() => void Object.assign(THRESHOLDS, { recipeSliceItems: 5, recipeTurnSlices: 2 }));
+beforeEach(() => void Object.assign(THRESHOLDS, { recipeSliceItems: 5, recipeSlices: 2 }));
 afterEach(() => {
   resetThresholds();
   vi.restoreAllMocks();

@@ -16,22 +16,22 @@ import { checkOutsideMaps } from './outside-maps.ts';
 import type { Ticket } from './ticket.ts';
 import type { LockOptions } from './wait-queue.ts';
 
-/** Whether this is the name of a lease in Curator's layout. Only Curator's own have a sequence number. */
-export const isLease = (name: string): boolean => /^_c_.*-lease-\d*$/.test(name);
+/** Whether this is the name of a permit in Curator's layout. Only Curator's own have a sequence number. */
+export const isPermit = (name: string): boolean => /^_c_.*-lease-\d*$/.test(name);
 
-/** The names of leases in kazoo's layout: its own, and ours. */
-const KAZOO_LEASE = /^(?:[\da-f]{32}|-?[\da-f]+-[-\da-z.]+-\d+)$/;
+/** The names of permits in kazoo's layout: its own, and ours. */
+const KAZOO_PERMIT = /^(?:[\da-f]{32}|-?[\da-f]+-[-\da-z.]+-\d+)$/;
 
 /**
- * The parent znode of a semaphore's leases. In kazoo's layout that is the semaphore's own path, so it can also contain
+ * The parent znode of a semaphore's permits. In kazoo's layout that is the semaphore's own path, so it can also contain
  * the znodes of other recipes.
  */
-export class LeasePool {
+export class PermitPool {
   readonly #parent: string;
   readonly #limit: number;
   readonly #label: DataInput;
   readonly #isKazoo: boolean;
-  /** The children that were found to be leases at the last count. */
+  /** The children that were found to be permits at the last count. */
   #known: ReadonlySet<string> = new Set();
 
   constructor(path: string, limit: number, { label, layout }: LockOptions) {
@@ -64,44 +64,44 @@ export class LeasePool {
   }
 
   async isFree(session: Session, signal: AbortSignal): Promise<boolean> {
-    return this.#hasFreeLease(session, await childrenWhen(session, this.#parent, () => true, signal), signal);
+    return this.#hasFreePermit(session, await childrenWhen(session, this.#parent, () => true, signal), signal);
   }
 
-  /** Resolves when a lease is free, or when none is. */
+  /** Resolves when a permit is free, or when none is. */
   async when(wanted: 'free' | 'full', session: Session, signal: AbortSignal): Promise<void> {
     for (let last: readonly string[] | undefined; ;) {
       const names = await childrenWhen(session, this.#parent, (now) => now !== last, signal);
-      if ((await this.#hasFreeLease(session, names, signal)) === (wanted === 'free')) return;
+      if ((await this.#hasFreePermit(session, names, signal)) === (wanted === 'free')) return;
       last = names ?? undefined;
       if (names === null) await whenCreated(session, this.#parent, signal);
     }
   }
 
-  async #hasFreeLease(session: Session, names: readonly string[] | null, signal: AbortSignal): Promise<boolean> {
+  async #hasFreePermit(session: Session, names: readonly string[] | null, signal: AbortSignal): Promise<boolean> {
     if (names === null || names.length < this.#limit) return true;
     if (!this.#isKazoo) return false;
     const known = this.#known;
-    const leases = new Set(names.filter((name) => known.has(name)));
-    const unknown = names.filter((name) => !known.has(name) && KAZOO_LEASE.test(name)).map((name) => ({ name }));
-    if (leases.size + unknown.length < this.#limit) return true;
-    let count = leases.size;
+    const permits = new Set(names.filter((name) => known.has(name)));
+    const unknown = names.filter((name) => !known.has(name) && KAZOO_PERMIT.test(name)).map((name) => ({ name }));
+    if (permits.size + unknown.length < this.#limit) return true;
+    let count = permits.size;
     for await (const [{ name }, stat] of childStats(session, this.#parent, unknown, signal)) {
-      if (isEphemeral(stat)) leases.add(name);
+      if (isEphemeral(stat)) permits.add(name);
       // The list might be stale by more than this deletion, which triggers a recount.
       if (stat === null || isEphemeral(stat)) count++;
     }
-    this.#known = leases;
+    this.#known = permits;
     return count < this.#limit;
   }
 
   /**
-   * Creates the lease at `path` and releases the ticket, in one transaction. Rejects with a `DeletedError` if the
-   * ticket is gone, because another client might then have taken the free lease.
+   * Creates the permit at `path` and releases the ticket, in one transaction. Rejects with a `DeletedError` if the
+   * ticket is gone, because another client might then have taken the free permit.
    */
   async exchange(session: Session, ticket: Ticket, path: string): Promise<void> {
-    const lease: MultiOperation = { type: 'create', path, data: this.#label, mode: 'ephemeral' };
+    const permit: MultiOperation = { type: 'create', path, data: this.#label, mode: 'ephemeral' };
     const write = (parents: readonly MultiOperation[] = []): Promise<unknown> =>
-      retried(session, undefined, () => confirming(session, session.multi([...parents, lease, ...ticket.passing()])));
+      retried(session, undefined, () => confirming(session, session.multi([...parents, permit, ...ticket.passing()])));
     try {
       await (this.#isKazoo
         ? withParent(session, this.#parent, write, undefined, String(this.#limit))
@@ -116,7 +116,7 @@ export class LeasePool {
   /** Oldest first. */
   async holders(session: Session, signal: AbortSignal): Promise<Contender[]> {
     const names = (await namesIn(session, this.#parent, signal)).filter(
-      (name) => !this.#isKazoo || KAZOO_LEASE.test(name),
+      (name) => !this.#isKazoo || KAZOO_PERMIT.test(name),
     );
     const znodes = await readAll(session, this.#parent, names, signal);
     return znodes.filter(([, { stat }]) => isEphemeral(stat)).map(([, znode]) => contenderOf(znode, true));

@@ -13,9 +13,9 @@ import { statOf } from './ids.ts';
 import type { ElementName } from './layout.ts';
 
 /*
- * The elements of one ordering key form a *line*. All of them are in `entries`, and consumers claim only its *head*,
- * which is the one that was created first. So a put and a completion write nothing for the sake of the order, and no
- * crash can leave a line without a head.
+ * The elements of one ordering key form a *subqueue*. All of them are in `entries`, and consumers claim only its
+ * *head*, which is the one that was created first. So a put and a completion write nothing for the sake of the order,
+ * and no crash can leave a subqueue without a head.
  *
  * That is safe because a head stays the head for as long as it exists. A view that has an element also has the earlier
  * ones, so an outdated view can only name a head that is gone, whose claim fails.
@@ -23,12 +23,12 @@ import type { ElementName } from './layout.ts';
  * - The order is that of the czxids. An element with an id reserves its sequence number beforehand (numbers.ts), so by
  *   its number it could arrive ahead of a head that is already running.
  * - A head that is postponed, as for a backoff, gets a due time in its name and stays in `entries`. It precedes the rest
- *   of its line. Its new znode is created before the old one is deleted, so that no view lacks both.
+ *   of its subqueue. Its new znode is created before the old one is deleted, so that no view lacks both.
  */
 
 /** The number of czxids that are read at a time over the network. */
 const PAGE = 256;
-/** The most czxids of one line that a search reads before it serves the other keys. */
+/** The most czxids of one subqueue that a search reads before it serves the other keys. */
 const STEP = 4096;
 
 /** An element that can be claimed. */
@@ -46,7 +46,7 @@ const byArrival = (a: Ranked, b: Ranked): number =>
   compareZxid(a.czxid, b.czxid) || (a.entry.sequence - b.entry.sequence) | 0;
 
 /** Its lists can still have elements that are gone. */
-class Line {
+class Subqueue {
   /** The number of its elements, and of those that are postponed. */
   size = 0;
   postponed = 0;
@@ -59,16 +59,16 @@ class Line {
   hasStarted = false;
 }
 
-/** One session's view of the lines of a queue. */
-export class Lines {
+/** One session's view of the subqueues of a queue. */
+export class Subqueues {
   readonly #context: QueueContext;
   readonly #entries: ChildCache;
   readonly #promoted: (name: string) => void;
-  readonly #lines = new SteadyMap<string, Line>();
+  readonly #subqueues = new SteadyMap<string, Subqueue>();
   /** The heads by name, except those that are not due yet. */
   readonly #heads = new SteadyMap<string, Candidate>();
-  /** The lines that might lack a head. */
-  readonly #changed = new Set<Line>();
+  /** The subqueues that might lack a head. */
+  readonly #changed = new Set<Subqueue>();
   /** The latest sequence number in `entries`. */
   #latest = 0;
   #promotions = 0;
@@ -80,7 +80,7 @@ export class Lines {
     this.#promoted = promoted;
   }
 
-  /** Whether every line has its head. */
+  /** Whether every subqueue has its head. */
   get isSettled(): boolean {
     return this.#changed.size === 0;
   }
@@ -93,80 +93,80 @@ export class Lines {
   add(entry: ElementName): void {
     // The numbers start again if an operator deletes `entries`.
     this.#latest = Math.max(this.#entries.size > 1 ? this.#latest : 0, entry.sequence);
-    if (entry.line === '') return;
-    const line = getOrAdd(this.#lines, entry.line, () => new Line());
-    line.size++;
-    if (entry.due > 0) line.postponed++;
+    if (entry.keyPrefix === '') return;
+    const subqueue = getOrAdd(this.#subqueues, entry.keyPrefix, () => new Subqueue());
+    subqueue.size++;
+    if (entry.due > 0) subqueue.postponed++;
     // A key that is stuck must not accumulate the elements that were removed behind its head.
-    else if (line.later.push(entry) > 2 * line.size) line.later = line.later.filter(this.#exists);
-    this.#changed.add(line);
+    else if (subqueue.later.push(entry) > 2 * subqueue.size) subqueue.later = subqueue.later.filter(this.#exists);
+    this.#changed.add(subqueue);
   }
 
   remove(entry: ElementName): void {
-    const line = this.#lines.get(entry.line)!;
+    const subqueue = this.#subqueues.get(entry.keyPrefix)!;
     this.#heads.delete(entry.name);
-    if (entry.due > 0) line.postponed--;
-    if (--line.size > 0) return void this.#changed.add(line);
-    this.#lines.delete(entry.line);
-    this.#changed.delete(line);
+    if (entry.due > 0) subqueue.postponed--;
+    if (--subqueue.size > 0) return void this.#changed.add(subqueue);
+    this.#subqueues.delete(entry.keyPrefix);
+    this.#changed.delete(subqueue);
   }
 
   /**
-   * Makes an element the head of its line. A successor takes its turn behind all that are in the queue now, so that
+   * Makes an element the head of its subqueue. A successor goes behind all that are in the queue now, so that
    * busy keys alternate, and a long backlog starves no other.
    */
   promote(entry: ElementName): void {
     if (this.#heads.has(entry.name)) return;
-    const line = this.#lines.get(entry.line)!;
-    const head = line.hasStarted ? { ...entry, sequence: this.#latest, promotion: ++this.#promotions } : entry;
-    line.hasStarted = true;
+    const subqueue = this.#subqueues.get(entry.keyPrefix)!;
+    const head = subqueue.hasStarted ? { ...entry, sequence: this.#latest, promotion: ++this.#promotions } : entry;
+    subqueue.hasStarted = true;
     this.#heads.set(entry.name, head);
     this.#promoted(entry.name);
   }
 
   /**
-   * Finds the heads of the lines that have changed. A long line can need several calls. No listing may be applied
-   * meanwhile, because a part of one is no view.
+   * Finds the heads of the subqueues that have changed. A long subqueue can need several calls. No listing may be
+   * applied meanwhile, because a part of one is no view.
    */
   async settle(signal: AbortSignal): Promise<void> {
-    const lines: Line[] = [];
-    await inSlices(this.#context, this.#collect(lines));
-    if (lines.length === 0) return;
-    const entries = lines.flatMap(({ unread }) => unread.slice(-STEP));
-    await inSlices(this.#context, this.#rank(lines, (await this.#withCzxids(entries, signal)).values()));
+    const subqueues: Subqueue[] = [];
+    await inSlices(this.#context, this.#collect(subqueues));
+    if (subqueues.length === 0) return;
+    const entries = subqueues.flatMap(({ unread }) => unread.slice(-STEP));
+    await inSlices(this.#context, this.#rank(subqueues, (await this.#withCzxids(entries, signal)).values()));
   }
 
   readonly #exists = ({ name }: ElementName): boolean => this.#entries.has(name);
 
-  /** Collects the lines whose head is not evident. */
-  *#collect(lines: Line[]): SlicedWork {
-    for (const line of [...this.#changed]) {
-      if (!this.#findHead(line)) lines.push(line);
+  /** Collects the subqueues whose head is not evident. */
+  *#collect(subqueues: Subqueue[]): SlicedWork {
+    for (const subqueue of [...this.#changed]) {
+      if (!this.#findHead(subqueue)) subqueues.push(subqueue);
       yield;
     }
   }
 
-  *#rank(lines: readonly Line[], read: Iterator<Ranked>): SlicedWork {
-    for (const line of lines) {
-      for (const _ of line.unread.splice(-STEP)) yield line.ranked.push(read.next().value);
-      this.#findHead(line);
+  *#rank(subqueues: readonly Subqueue[], read: Iterator<Ranked>): SlicedWork {
+    for (const subqueue of subqueues) {
+      for (const _ of subqueue.unread.splice(-STEP)) yield subqueue.ranked.push(read.next().value);
+      this.#findHead(subqueue);
     }
   }
 
   /** Returns false if that needs the czxids of the elements in `unread`. */
-  #findHead(line: Line): boolean {
-    const { ranked } = line;
+  #findHead(subqueue: Subqueue): boolean {
+    const { ranked } = subqueue;
     while (ranked.items.length > 0 && !this.#exists(ranked.items[0].entry)) ranked.pop();
-    if (line.postponed === 0 && line.size > 0) {
-      if (ranked.items.length === 0 && line.unread.length === 0) {
-        const entries = line.later.splice(0).filter(this.#exists);
+    if (subqueue.postponed === 0 && subqueue.size > 0) {
+      if (ranked.items.length === 0 && subqueue.unread.length === 0) {
+        const entries = subqueue.later.splice(0).filter(this.#exists);
         if (entries.length === 1) ranked.push({ entry: entries[0], czxid: ZXID_NONE });
-        else line.unread = entries;
+        else subqueue.unread = entries;
       }
-      if (line.unread.length > 0) return false;
+      if (subqueue.unread.length > 0) return false;
       this.promote(ranked.items[0].entry);
     }
-    this.#changed.delete(line);
+    this.#changed.delete(subqueue);
     return true;
   }
 
