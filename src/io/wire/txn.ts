@@ -3,7 +3,6 @@ import type { CreateTxn, MultiTxn, Txn, TxnBody, TxnDigest, TxnHeader } from '..
 import { readInt } from '../../base/util/bytes.ts';
 import { readAclsNotNull, writeAcls } from './acl.ts';
 import { JuteError, JuteReader, type JuteWriter, readText, readZxid } from './jute.ts';
-import { readRecentPath } from './recent-paths.ts';
 
 /** Bytes of a TxnHeader (docs/internals/protocol/transactions.md). */
 export const TXN_HEADER_BYTES = 32;
@@ -148,7 +147,7 @@ export function decodeTxnBody(r: JuteReader, code: number): TxnBody {
   switch (type) {
     case Op.setData:
     case Op.reconfig: {
-      const path = readRecentPath(r);
+      const path = r.text();
       const data = r.octets();
       return { type, path, data, version: r.int() };
     }
