@@ -2,7 +2,6 @@ import type Long from 'long';
 import { Err, Op } from '../base/model/codes.ts';
 import type { ErrorTxn, MultiOp, SetDataTxn, TxnBody } from '../base/model/records.ts';
 import type { Octets } from '../base/util/bytes.ts';
-import { keepShape } from '../base/util/keep-shape.ts';
 import { type IncrementContext, Increments } from './increments.ts';
 import type { MultiParts } from './multi-parts.ts';
 import { PreparedSetData } from './prepared-txn.ts';
@@ -26,7 +25,7 @@ export function prepareSections(context: IncrementContext, ops: readonly MultiOp
   }
   const counts: Count[] = [];
   if (sentinel) {
-    const increments = keepShape(parts, new Increments(context, ops[0].path, sentinel, fields.length / FIELDS, txns));
+    const increments = new Increments(context, ops[0].path, sentinel, fields.length / FIELDS, txns);
     for (let at = 0; at < fields.length; at += FIELDS)
       counts.push(increments.prepare(fields[at], fields[at + 1], fields[at + 2]));
   }

@@ -10,7 +10,6 @@ import {
   writeUtf8,
 } from '../../base/util/bytes.ts';
 import { setErrorName } from '../../base/util/error-name.ts';
-import { keepShape } from '../../base/util/keep-shape.ts';
 
 /** The bytes do not follow the format. `offset` is the position in the buffer at which that was detected. */
 export class JuteError extends Error {
@@ -311,7 +310,6 @@ export class JuteReader {
     return out;
   }
 }
-keepShape(JuteReader, new JuteReader(allocBytes(0)));
 
 /** Like `r.long()`, for a zxid. */
 export const readZxid = (r: JuteReader): Long => makeZxid(r.int(), r.int());

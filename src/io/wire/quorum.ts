@@ -2,7 +2,6 @@ import Long from 'long';
 import type { Id, Request } from '../../base/model/records.ts';
 import { makeZxid } from '../../base/model/zxid.ts';
 import { allocBytes, asBytes, readInt, readUtf8 } from '../../base/util/bytes.ts';
-import { keepShape } from '../../base/util/keep-shape.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { LogEntry } from '../../zab/entry.ts';
 import {
@@ -292,7 +291,7 @@ export class QuorumDecoder {
     if (found === undefined) return message;
     const extension = parseExtension(message, found.id);
     if (extension === undefined) throw this.#error('malformed extension', at);
-    return keepShape(this, Object.assign(message, { extension }));
+    return Object.assign(message, { extension });
   }
 
   #error(message: string, at: number): JuteError {

@@ -4,7 +4,6 @@ import { DataError } from '../../base/model/errors.ts';
 import type { Request, SnapshotSource, TxnHeader } from '../../base/model/records.ts';
 import { asError } from '../../base/util/assert.ts';
 import { clearArray } from '../../base/util/clear-array.ts';
-import { keepShape } from '../../base/util/keep-shape.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { countTraffic } from '../../base/util/traffic.ts';
@@ -751,7 +750,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
       const added = extension.sending(record, message);
       if (added !== undefined) fields = { ...fields, ...added };
     }
-    return fields === message.extension ? message : keepShape(link, { ...message, extension: fields });
+    return fields === message.extension ? message : { ...message, extension: fields };
   }
 
   #apply(): void {

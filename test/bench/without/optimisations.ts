@@ -2,7 +2,6 @@ import type { Change } from '../../simulation/mutants/build.ts';
 
 /** The change that removes each optimisation. */
 export const OPTIMISATIONS: Readonly<Record<string, Change>> = {
-  keepShape: { file: 'src/base/util/keep-shape.ts', find: 'samples.set(owner, sample);', replace: '' },
   TransientMap: {
     file: 'src/base/util/transient-map.ts',
     find: 'export class TransientMap',
