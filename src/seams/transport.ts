@@ -70,7 +70,7 @@ export interface QuorumLinkHandler {
    * The link was closed by the peer, an error or invalid input. Called exactly once and last; not called after a local
    * `close`. `reason` is never empty.
    *
-   * @param code - Marks a link that was closed for invalid input, of which the replica warns.
+   * @param code - A transport can pass it after invalid input, so that the replica warns.
    */
   closed(reason: string, code?: 'bad-input'): void;
 }

@@ -11,6 +11,7 @@ itEnforces({
   breaches: { ...LINK_BREACHES, ...SERVER_BREACHES },
   noDuty: [
     'can show the progress of a handshake',
+    'A transport can pass it after invalid input',
     'Where a server of the ensemble listens',
     "The peer's address, for logs",
     'With both counts and `leaderTimeout`',
