@@ -4,8 +4,8 @@ import { compareZxid } from '../base/model/zxid.ts';
 import type { Octets } from '../base/util/bytes.ts';
 import { clearArray } from '../base/util/clear-array.ts';
 import { LongMap } from '../base/util/long-map.ts';
+import { SteadyMap } from '../base/util/steady-map.ts';
 import { THRESHOLDS } from '../base/util/thresholds.ts';
-import { TransientMap } from '../base/util/transient-map.ts';
 import { CLOSED_ACL, isOpenList, worldPerms } from './acl.ts';
 import { isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { parentOf } from './paths.ts';
@@ -61,7 +61,7 @@ export class PendingZnode {
 export class Outstanding {
   readonly #tree: ZnodeTree;
   readonly #digest: boolean;
-  readonly #changes = new TransientMap<string, PendingZnode>();
+  readonly #changes = new SteadyMap<string, PendingZnode>();
   /**
    * The entries of `#changes` by parent path, maintained from the first query for children until everything is applied.
    */

@@ -22,12 +22,8 @@ export const THRESHOLDS = {
   slabRecordBytes: 8192,
   /** A queue is compacted only after this many items have been taken from it. */
   queueSlack: 1024,
-  /** A small `TransientMap` is copied after this many deletions. */
-  mapDeletions: 256,
   /** Up to this size a `SteadyMap` keeps no entry for a deleted key, because its hash chains stay short. */
   steadyMapKeys: 128,
-  /** The same for a `TransientMap`. It exceeds the usual number of writes in flight, whose keys rarely return. */
-  transientMapKeys: 4096,
   /** The cleaner examines this many znodes at a time, which takes a few ms. */
   cleanerSeen: 20_000,
   /** The cleaner deletes this many znodes at a time. */

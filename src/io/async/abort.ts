@@ -1,4 +1,4 @@
-import { TransientMap } from '../../base/util/transient-map.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 
 /** A pending call or wait that is cancelled when its caller's signal aborts. */
 export interface Abortable {
@@ -93,10 +93,10 @@ export class LightSignal {
 
 /** The only listener of a signal, shared by all calls in this process that wait with it. */
 class SignalListener {
-  readonly waiting = new TransientMap<Abortable, Abortable>();
+  readonly waiting = new SteadyMap<Abortable, Abortable>();
 
   handleEvent(): void {
-    for (const abortable of this.waiting.values()) abortable.aborted();
+    for (const abortable of [...this.waiting.values()]) abortable.aborted();
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { TransientMap } from '../../base/util/transient-map.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import type { QueueEntry } from './entries.ts';
 import { Listing } from './listing.ts';
@@ -14,7 +14,7 @@ export interface Neighbour {
 
 /** The wait queues in which a session has tickets, and the number of its tickets in all of them. */
 export class JoinedQueues {
-  readonly byParent = new TransientMap<string, SharedWaitQueue>();
+  readonly byParent = new SteadyMap<string, SharedWaitQueue>();
   tickets = 0;
 }
 

@@ -2,7 +2,7 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { TransientMap } from '../../base/util/transient-map.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { type PlannedSteps, planSteps } from '../queues/transacted.ts';
 import type { Fence } from '../runtime/fence.ts';
@@ -95,7 +95,7 @@ export class MapPlanner implements Planner<MapCall, void> {
   readonly #writer: Writer<MapCall>;
   readonly #parts: MapParts<unknown, never>;
   /** By path: the last pending transaction that writes the znode. */
-  readonly #lastWriters = new TransientMap<string, MapCall>();
+  readonly #lastWriters = new SteadyMap<string, MapCall>();
 
   constructor(writer: Writer<MapCall>, parts: MapParts<unknown, never>, clock: Clock) {
     this.path = parts.layout.path;

@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/util/exceptions.ts';
-import { TransientMap } from '../../base/util/transient-map.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 import { show } from '../../base/validation/values.ts';
 import { awaitRecord } from '../../client/kept/cleanup.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
@@ -104,9 +104,9 @@ export class Worker<T> {
   /** Failed elements that are too large to move. They stay claimed, so that they do not starve the others. */
   readonly #parked = new Set<Claim>();
   /** The elements whose handler has not returned. The next ones are claimed while the others are being completed. */
-  readonly #busy = new TransientMap<Claim, true>();
+  readonly #busy = new SteadyMap<Claim, true>();
   /** The busy elements whose handler is about to be called, or was called in this iteration of the event loop. */
-  readonly #starting = new TransientMap<Claim, true>();
+  readonly #starting = new SteadyMap<Claim, true>();
   readonly #shortage: Shortage;
   #wake = (): void => {};
   /** The tail of the chain of final attempts that run one at a time. */

@@ -1,5 +1,5 @@
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { TransientMap } from '../../base/util/transient-map.ts';
+import { SteadyMap } from '../../base/util/steady-map.ts';
 
 /*
  * The runtime holds all that the recipes of one session share (docs/internals/recipes.md): its lease, its time, its
@@ -12,7 +12,7 @@ import { TransientMap } from '../../base/util/transient-map.ts';
 export class Runtime<Source extends object> {
   readonly #source: Source;
   readonly #parts = new Map<object, unknown>();
-  readonly #tables = new Map<object, TransientMap<string, object>>();
+  readonly #tables = new Map<object, SteadyMap<string, object>>();
 
   constructor(source: Source) {
     this.#source = source;
@@ -25,8 +25,8 @@ export class Runtime<Source extends object> {
   }
 
   /** The session's instances of a class, usually by path. Whoever adds one must delete it when it is unused. */
-  all<Part extends object>(kind: { readonly prototype: Part }): TransientMap<string, Part> {
-    return getOrAdd(this.#tables, kind, () => new TransientMap()) as TransientMap<string, Part>;
+  all<Part extends object>(kind: { readonly prototype: Part }): SteadyMap<string, Part> {
+    return getOrAdd(this.#tables, kind, () => new SteadyMap()) as SteadyMap<string, Part>;
   }
 }
 

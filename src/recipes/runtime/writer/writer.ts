@@ -2,8 +2,8 @@ import { ZabError } from '../../../base/model/errors.ts';
 import { Chain } from '../../../base/util/chain.ts';
 import { detached } from '../../../base/util/detached.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { SteadyMap } from '../../../base/util/steady-map.ts';
 import { countTraffic } from '../../../base/util/traffic.ts';
-import { TransientMap } from '../../../base/util/transient-map.ts';
 import { runtimeOf } from '../runtime.ts';
 import { acceptWrite } from '../shutdown.ts';
 import { CommonLane, type Key, Lane } from './lane.ts';
@@ -49,7 +49,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   readonly planner: Plans;
   readonly latency = new Latency();
   /** The lane of each key that has calls or a round. */
-  readonly lanes = new TransientMap<Key, Lane<Call>>();
+  readonly lanes = new SteadyMap<Key, Lane<Call>>();
   /** The pending calls that are in no lane. */
   readonly #withdrawn = new Chain<Call>();
   /** The lanes that have calls and no round: those that need their own, the blind ones, and the rest. */

@@ -1,6 +1,5 @@
 import { expect, test, vi } from 'vitest';
 import { SteadyMap } from '../../../../src/base/util/steady-map.ts';
-import { TransientMap } from '../../../../src/base/util/transient-map.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import { repeatedDeletions } from '../../../support/table-churn.ts';
 
@@ -53,18 +52,6 @@ test('without an order it has the same keys, and one entry for each', () => {
     map.set(key, -key);
   }
   expect([map.size, table.size, map.get(7), new Set(map.keys()).size]).toEqual([1000, 1000, -7, 1000]);
-});
-
-test('a key that comes and goes in a large TransientMap leaves no dead entries either', async () => {
-  const map = new TransientMap<number, number>();
-  for (let key = 0; key < 5000; key++) map.set(key, key);
-  const deletions = await repeatedDeletions(() => {
-    for (let step = 0; step < 50_000; step++) {
-      map.set(-1, step);
-      map.delete(-1);
-    }
-  });
-  expect([deletions, map.size, map.get(7)]).toEqual([1, 5000, 7]);
 });
 
 test('it keeps deleted keys only in proportion to its size', () => {
