@@ -82,7 +82,7 @@ test.concurrent('with BACKUP_DIR and an empty ENSEMBLE_ID, as in Compose, a flee
 
 /* Process 1 of a container ignores a signal without a handler. Any other process is killed by it, and has no code. */
 
-test.concurrent.skipIf(process.platform === 'win32')(
+test.skipIf(process.platform === 'win32').concurrent(
   'the service handles SIGTERM while it waits for the others',
   async (context) => {
     const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
@@ -109,7 +109,7 @@ async function beginPut(port: number) {
 const serves = (port: number): Promise<boolean> =>
   fetch(`http://127.0.0.1:${port}/flags`, { method: 'HEAD' }).then(Boolean, () => false);
 
-test.concurrent.skipIf(process.platform === 'win32')(
+test.skipIf(process.platform === 'win32').concurrent(
   'a doubled SIGTERM ends it despite unused and stalled connections',
   async (context) => {
     const [port] = await freePorts(1);
@@ -130,7 +130,7 @@ test.concurrent.skipIf(process.platform === 'win32')(
   },
 );
 
-test.concurrent.skipIf(process.platform === 'win32')(
+test.skipIf(process.platform === 'win32').concurrent(
   'a write without a quorum gets a response before the exit',
   async (context) => {
     const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
