@@ -30,7 +30,7 @@ function run(name: string, command: readonly string[]): boolean {
 }
 
 const results = [
-  ...EXAMPLES.map((name) => run(`examples/${name}`, [...process.execArgv, `examples/${name}`])),
+  ...EXAMPLES.map((name) => run(`examples/${name}`, [`examples/${name}`])),
   run('the examples that are tests', [
     'node_modules/vitest/vitest.mjs',
     'run',

@@ -25,18 +25,8 @@ for (const [a, b] of [
   lines.get(b)?.set(a, port2);
 }
 
-/** Starts a thread that runs a TypeScript module. tsx must be registered in each thread. */
-function startThread(setup: WorkerSetup): Worker {
-  const module = new URL('worker.ts', import.meta.url).href;
-  return new Worker(
-    `import('tsx/esm/api').then(({ register }) => { register(); return import(${JSON.stringify(module)}); })`,
-    {
-      eval: true,
-      workerData: setup,
-      transferList: [...setup.lines.values()],
-    },
-  );
-}
+const startThread = (setup: WorkerSetup): Worker =>
+  new Worker(new URL('worker.ts', import.meta.url), { workerData: setup, transferList: [...setup.lines.values()] });
 
 const threads = servers.map(({ id }) =>
   startThread({ id, servers, lines: lines.get(id) ?? new Map(), increments: INCREMENTS }),

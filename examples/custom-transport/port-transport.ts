@@ -56,16 +56,22 @@ export function portTransport(lines: ReadonlyMap<number, MessagePort>): Transpor
 }
 
 class PortNode implements OpenTransport {
+  readonly options: TransportOptions;
+  readonly handler: TransportHandler;
+  readonly left: () => void;
   readonly #lines = new Map<number, Line>();
   readonly #links = new Set<PortLink>();
   #closed = false;
 
   constructor(
-    readonly options: TransportOptions,
-    readonly handler: TransportHandler,
+    options: TransportOptions,
+    handler: TransportHandler,
     lines: ReadonlyMap<number, MessagePort>,
-    readonly left: () => void,
+    left: () => void,
   ) {
+    this.options = options;
+    this.handler = handler;
+    this.left = left;
     for (const [peer, port] of lines)
       this.#lines.set(peer, new Line(peer, port, options, handler, (link) => this.#incoming(peer, link)));
   }
@@ -125,6 +131,10 @@ class PortNode implements OpenTransport {
  * other side comes up.
  */
 class Line {
+  readonly peer: number;
+  readonly port: MessagePort;
+  readonly options: TransportOptions;
+  readonly handler: TransportHandler;
   up = false;
   #last: ElectionMessage | undefined;
   #closed = false;
@@ -135,12 +145,16 @@ class Line {
   readonly #lost = (): void => this.#setUp(false);
 
   constructor(
-    readonly peer: number,
-    readonly port: MessagePort,
-    readonly options: TransportOptions,
-    readonly handler: TransportHandler,
+    peer: number,
+    port: MessagePort,
+    options: TransportOptions,
+    handler: TransportHandler,
     incoming: (port: MessagePort) => void,
   ) {
+    this.peer = peer;
+    this.port = port;
+    this.options = options;
+    this.handler = handler;
     this.#listen = (message) => this.#received(message, incoming);
     port.on('message', this.#listen);
     port.on('close', this.#lost);
@@ -205,6 +219,8 @@ class Line {
 
 /** A quorum link over its own port. All messages of one turn are sent as one batch. */
 class PortLink implements QuorumLink {
+  readonly port: MessagePort;
+  readonly options: TransportOptions;
   readonly remote: string;
   handler: QuorumLinkHandler | undefined;
   whenClosed: () => void = () => {};
@@ -216,12 +232,9 @@ class PortLink implements QuorumLink {
   #timer: TimerHandle | undefined;
   #flushing = false;
 
-  constructor(
-    peer: number,
-    readonly port: MessagePort,
-    side: 'leader' | 'learner',
-    readonly options: TransportOptions,
-  ) {
+  constructor(peer: number, port: MessagePort, side: 'leader' | 'learner', options: TransportOptions) {
+    this.port = port;
+    this.options = options;
     this.remote = `thread of replica ${peer}`;
     this.#decoder = new QuorumDecoder(side, side === 'leader' ? options.maxPacket : LARGEST_TRANSACTION);
     port.on('message', (piece: Uint8Array | typeof ACCEPTED) =>

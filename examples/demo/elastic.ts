@@ -23,6 +23,7 @@ const NODE_OPTIONS = ['--no-lazy'];
 
 /** Continuously creates numbered znodes, retrying each until it is acknowledged. */
 class Load {
+  readonly session: Session;
   readonly acknowledged: string[] = [];
   #next = 0;
   #last = performance.now();
@@ -30,7 +31,8 @@ class Load {
   #isOver = false;
   readonly #writers: Promise<void>[];
 
-  constructor(readonly session: Session) {
+  constructor(session: Session) {
+    this.session = session;
     this.#writers = Array.from({ length: WRITERS }, () => this.#write());
   }
 
@@ -80,11 +82,14 @@ interface Replica {
 }
 
 class Elastic {
+  readonly directory: string;
   /** The oldest first. */
   readonly #members: Replica[] = [];
   readonly #all: Replica[] = [];
 
-  constructor(readonly directory: string) {}
+  constructor(directory: string) {
+    this.directory = directory;
+  }
 
   async run(): Promise<boolean> {
     const [first] = await this.#start(1);

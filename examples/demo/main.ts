@@ -21,13 +21,16 @@ type Replica = Child<DemoHandlers>;
 const OUTSTANDING = 6;
 
 class Demo {
+  readonly servers: readonly ServerSpec[];
+  readonly directory: string;
+  readonly writes: number;
   readonly #replicas = new Map<number, Replica>();
 
-  constructor(
-    readonly servers: readonly ServerSpec[],
-    readonly directory: string,
-    readonly writes: number,
-  ) {}
+  constructor(servers: readonly ServerSpec[], directory: string, writes: number) {
+    this.servers = servers;
+    this.directory = directory;
+    this.writes = writes;
+  }
 
   async run(): Promise<boolean> {
     say(`starting ${bold('three replicas')}, data in ${dim(this.directory)}`);

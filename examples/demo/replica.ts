@@ -22,15 +22,17 @@ export interface Row {
 }
 
 class Writer {
+  readonly session: Session;
+  readonly count: number;
   readonly #zxids: string[] = [];
   readonly #watermarks: { at: number; reached: () => void }[] = [];
   readonly #ackTimes: number[] = [];
   #next = 0;
 
-  constructor(
-    readonly session: Session,
-    readonly count: number,
-  ) {}
+  constructor(session: Session, count: number) {
+    this.session = session;
+    this.count = count;
+  }
 
   /** Creates the znodes 0..count-1, with `outstanding` calls in flight. */
   async run(outstanding: number): Promise<WriteReport> {

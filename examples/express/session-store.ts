@@ -25,8 +25,11 @@ const ttlOf = ({ cookie }: SessionData): number =>
  *   redirect in the callback of `req.session.save`.
  */
 export class MapStore extends Store {
-  private constructor(readonly sessions: SharedMap<SessionData>) {
+  readonly sessions: SharedMap<SessionData>;
+
+  private constructor(sessions: SharedMap<SessionData>) {
     super();
+    this.sessions = sessions;
   }
 
   static async open(node: EnsembleNode, path = '/sessions'): Promise<MapStore> {

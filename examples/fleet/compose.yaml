@@ -1,4 +1,4 @@
-# Use a copy of this directory with a package.json that depends on zab-ensemble. Every command of Compose needs the
+# Use a copy of this directory with the package.json that the Dockerfile describes. Every command of Compose needs the
 # secret, so store it once:
 #   (umask 077 && echo "SECRET=$(openssl rand -hex 32)" >> .env)
 # Then start the fleet, list its ports, and remove it. The volumes remain.

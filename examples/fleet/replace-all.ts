@@ -7,13 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
 import { freePortRanges, freePorts } from '../support/ports.ts';
 import { count, say } from '../support/print.ts';
 
 /*
- * Bundles service.ts and starts five instances. Under load, it kills each with SIGKILL, deletes its disk and starts an
+ * Starts five instances of service.ts. Under load, it kills each with SIGKILL, deletes its disk and starts an
  * empty one. It fails if an acknowledged write is lost, or if the scheduled job runs twice for one due time.
  */
 
@@ -25,7 +23,6 @@ interface Instance {
 }
 
 const root = mkdtempSync(join(tmpdir(), 'zab-fleet-'));
-const bundle = join(root, 'service.mjs');
 const DISCOVER = (await freePortRanges(5, 3)).map((port) => `127.0.0.1:${port}`).join();
 const SECRET = randomBytes(32).toString('hex');
 const running = new Set<Instance>();
@@ -45,7 +42,7 @@ async function start(): Promise<Instance> {
   const dataDir = join(root, `${port}`);
   const ports = { PORT: `${port}`, METRICS_PORT: `${metricsPort}` };
   const env = { ...process.env, DISCOVER, SECRET, DATA_DIR: dataDir, HOST: '127.0.0.1', ...ports };
-  const child = fork(bundle, { env, execArgv: [], silent: true });
+  const child = fork(new URL('service.ts', import.meta.url), { env, silent: true });
   for (const input of [child.stdout!, child.stderr!]) {
     createInterface({ input }).on('line', (line) => {
       log.push(`${port}: ${line}`);
@@ -99,8 +96,6 @@ async function write(writer: number): Promise<void> {
   }
 }
 
-const entryPoints = [fileURLToPath(new URL('./service.ts', import.meta.url))];
-await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node26', outfile: bundle });
 const originals = await Promise.all(Array.from({ length: 5 }, start));
 await healthy();
 say('five instances have formed one ensemble');

@@ -12,16 +12,18 @@ type Callback<T> = (error: Error | null, value?: T) => void;
  * transaction, and a snapshot is one row, which suits a tree of a few megabytes. A larger one would delay heartbeats.
  */
 export class SqliteStorage implements Storage {
+  readonly directory: string;
+  readonly connect: typeof openDatabase;
   logBytesSinceSnapshot = 0;
   #db: Database | undefined;
   #clock = systemClock();
   #isRecovered = false;
   #failure: Error | undefined;
 
-  constructor(
-    readonly directory: string,
-    readonly connect = openDatabase,
-  ) {}
+  constructor(directory: string, connect = openDatabase) {
+    this.directory = directory;
+    this.connect = connect;
+  }
 
   open({ serverId, clock }: StorageOptions, done: Callback<string>): void {
     this.#clock = clock;

@@ -47,6 +47,7 @@ export function answerCalls(handlers: Handlers): void {
 
 /** A child process that runs a module with {@link answerCalls}. */
 export class Child<H extends Handlers> {
+  readonly name: string;
   readonly #process: ChildProcess;
   readonly #waiting = new Map<number, { resolve: (value: unknown) => void; reject: (error: Error) => void }>();
   #calls = 0;
@@ -54,11 +55,8 @@ export class Child<H extends Handlers> {
   onNote: ((note: unknown) => void) | undefined;
 
   /** `module` is the URL of the child's TypeScript or JavaScript file. */
-  constructor(
-    readonly name: string,
-    module: URL,
-    nodeOptions: readonly string[] = [],
-  ) {
+  constructor(name: string, module: URL, nodeOptions: readonly string[] = []) {
+    this.name = name;
     this.#process = fork(fileURLToPath(module), { execArgv: [...process.execArgv, ...nodeOptions] });
     this.#process.on('message', (message) => {
       if ('note' in (message as object)) this.onNote?.((message as { note: unknown }).note);

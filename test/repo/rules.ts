@@ -1,4 +1,4 @@
-import { builtinModules } from 'node:module';
+import { builtinModules, stripTypeScriptTypes } from 'node:module';
 import ts from 'typescript';
 import { projectOf } from '../support/projects.ts';
 import {
@@ -260,6 +260,19 @@ export const noMarks: Rule = (files) =>
 export const noLoopholes: Rule = (files) => findLines(files, isSource, LOOPHOLES);
 export const noSkippedTests: Rule = (files) =>
   findLines(files, (path) => /^(?:test|examples)\/.*\.ts$/.test(path), SKIPPED_TESTS);
+
+/** Node.js runs TypeScript by erasing its types, so an example has no enum, namespace or parameter property. */
+export const examplesRunOnNode: Rule = (files) =>
+  [...files]
+    .filter(([path]) => /^examples\/.*\.ts$/.test(path))
+    .flatMap(([path, text]) => {
+      try {
+        stripTypeScriptTypes(text);
+      } catch (error) {
+        return `${path}: ${error}`;
+      }
+      return /\btsx\b/.test(text) ? `${path}: uses tsx` : [];
+    });
 
 const READERS_OF_MESSAGES = new Set([
   // Errors of V8, Node.js and OpenSSL that have no field for it.

@@ -203,6 +203,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/zab/m.ts': `export const x = 1 as ${'an'}y;` },
     says: /m\.ts:1/,
   },
+  'an example has only types that Node.js can erase': {
+    rule: rules.examplesRunOnNode,
+    bad: { 'examples/a.ts': 'class A { constructor(readonly a: number) {} }' },
+    says: /examples\/a\.ts: .*parameter property/,
+  },
   'only isolated tests mock modules': {
     rule: rules.mocksAreIsolated,
     bad: {

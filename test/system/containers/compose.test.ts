@@ -75,7 +75,7 @@ beforeAll(async () => {
   cpSync(join(root, 'examples/fleet'), cwd, { recursive: true });
   await runChild('npm', ['pack', '--ignore-scripts', '--pack-destination', cwd], { cwd: root });
   const dependencies = { 'zab-ensemble': `file:${readdirSync(cwd).find((name) => name.endsWith('.tgz'))}` };
-  writeFileSync(join(cwd, 'package.json'), JSON.stringify({ dependencies }));
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify({ type: 'module', dependencies }));
   await shell(STORE_SECRET);
   return () => compose('down --volumes --rmi local');
 });

@@ -167,7 +167,7 @@ test.for<[string, Reply]>([
   await expect(new StoreClient(store, systemClock(), () => {}, undefined).list()).rejects.toMatchObject({ message });
 });
 
-test('a service with the store runs as the bundle that the Dockerfile makes', async () => {
+test('a service with the store runs as a bundle with the banner of the guide to bundling', async () => {
   const { port } = await startService();
   const cwd = temporaryDirectory('bundle');
   const program = `import { localStore } from ${JSON.stringify(join(root, 'test/system/s3/local-store.ts'))};
@@ -175,7 +175,8 @@ test('a service with the store runs as the bundle that the Dockerfile makes', as
     console.log((await store.list()).join());
     store.close();`;
   writeFileSync(join(cwd, 'service.ts'), program);
-  const [command] = /(?<=npx --yes )esbuild (?:.*\\\n)*.*/.exec(readText('examples/fleet/Dockerfile'))!;
+  const [banner] = /--banner:js=".*?"/.exec(readText('docs/guides/bundling.md'))!;
+  const command = `esbuild service.ts --bundle --platform=node --format=esm --outfile=service.mjs ${banner}`;
   const PATH = [join(root, 'node_modules/.bin'), process.env.PATH].join(delimiter);
   await runChild('sh', ['-c', command], { cwd, env: { ...process.env, PATH } });
   expect((await runChild(process.execPath, ['service.mjs'], { cwd })).stdout).toBe('a,b\n');
