@@ -147,7 +147,7 @@ async function buildPage(): Promise<void> {
 
 /** The browser's version of node-forge requires no built-in, which would fail in a bundle that is an ES module. */
 const buildForge = (): Promise<BuildResult> =>
-  bundle({ entryPoints: ['src/io/tls/forge.cjs'], outfile: 'dist/forge.cjs', platform: 'browser', format: 'cjs' });
+  bundle({ entryPoints: ['src/base/util/forge.cjs'], outfile: 'dist/forge.cjs', platform: 'browser', format: 'cjs' });
 
 /** Gives the worker script the built page, but no copy of itself. */
 const builtFiles: Plugin = {
@@ -212,8 +212,8 @@ const BUILDS: Options[] = [
   // The replica thread's entry point sits next to the library that starts it, also from CJS.
   { ...library, entry: { ...PUBLISHED, worker: 'src/worker.ts', cli: 'src/cli.ts' }, format: ['esm'] },
   // `treeshake` lets Rollup write the CommonJS modules. tsup's own way replaces private fields and `??` by slower code.
-  // The bundled packages are published only as ES modules, which Jest cannot require.
-  { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true, noExternal: ['p-queue', '@noble/hashes'] },
+  // p-queue is published only as an ES module, which Jest cannot require.
+  { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true, noExternal: ['p-queue'] },
 ];
 
 export default defineConfig(({ dts, silent }) => {

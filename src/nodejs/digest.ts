@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { badOption } from '../base/validation/values.ts';
 import { ALGORITHM_RULE, algorithmOf, digestIdBy, type Hash } from '../tree/digest-id.ts';
 
@@ -7,7 +7,7 @@ export function hashOf(digestAlg: string | Hash | undefined): Hash | undefined {
   if (typeof digestAlg !== 'string') return digestAlg;
   const algorithm = algorithmOf(digestAlg);
   if (algorithm === undefined) throw badOption('digestAlg', ALGORITHM_RULE, digestAlg);
-  return (bytes) => createHash(algorithm.name).update(bytes).digest();
+  return (bytes) => hash(algorithm.name, bytes, 'buffer');
 }
 
 /** Returns the id of `user:password` for a `digest` ACL entry, for servers with the given `digestAlg`. */

@@ -1,5 +1,4 @@
-import { sha1 } from '@noble/hashes/legacy.js';
-import { octetsFromBytes, octetsFromText, octetsToBytes } from '../base/util/bytes.ts';
+import { hash } from 'node:crypto';
 
 /* Ids of the scheme `digest` (docs/internals/protocol/access.md). */
 
@@ -38,9 +37,9 @@ export function algorithmOf(javaName: string): { readonly name: string; readonly
  * The id of `user:password`: `user:` and the base64 of the hash of the entire text, by default SHA-1. Without a colon,
  * the entire text is the user.
  */
-export function digestIdBy(hash: Hash | undefined, userPassword: string): string {
+export function digestIdBy(digest: Hash | undefined, userPassword: string): string {
   const [user] = userPassword.split(':', 1);
-  return `${user}:${btoa(octetsFromBytes((hash ?? sha1)(octetsToBytes(octetsFromText(userPassword)))))}`;
+  return `${user}:${digest ? digest(Buffer.from(userPassword)).toBase64() : hash('sha1', userPassword, 'base64')}`;
 }
 
 /** The length in bytes of the hash in a digest id; undefined if the text is not a valid digest id. */

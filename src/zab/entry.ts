@@ -1,5 +1,4 @@
 import type Long from 'long';
-import { toHex } from '../base/util/bytes.ts';
 
 /**
  * One transaction in the log: its zxid and its bytes (header, body and optional digest). It is encoded once, and the
@@ -21,7 +20,7 @@ const HEADER_BYTES = 32;
  * Distinguishes entries of different histories that have the same zxid. It covers only the header, because ZooKeeper
  * can re-encode the rest when it forwards a transaction.
  */
-export const fingerprintOf = ({ bytes }: LogEntry): string => toHex(bytes.subarray(0, HEADER_BYTES));
+export const fingerprintOf = ({ bytes }: LogEntry): string => bytes.subarray(0, HEADER_BYTES).toHex();
 
 /** What the objects of an entry take besides its bytes, if it has no `txn`. */
 const OBJECT_BYTES = 256;

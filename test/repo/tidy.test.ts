@@ -86,6 +86,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/tree/t.ts': "import { open } from 'fs';\nexport { open };" },
     says: /src\/tree\/t\.ts: imports fs/,
   },
+  'only hashes from node:crypto in the core': {
+    rule: rules.coreWithoutIo,
+    bad: { 'src/tree/t.ts': "import { hash, randomBytes } from 'node:crypto';" },
+    says: /src\/tree\/t\.ts: imports node:crypto/,
+  },
   'no clock in the core': {
     rule: rules.deterministicCore,
     bad: { 'src/zab/c.ts': 'export const t = () => Date.now();' },

@@ -118,6 +118,3 @@ const decoder = new TextDecoder();
 export function octetsToText(octets: Octets): string {
   return isAscii(octets) ? octets : decoder.decode(octetsToBytes(octets));
 }
-
-/** Two lower-case hexadecimal digits for each byte. */
-export const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

@@ -1,4 +1,4 @@
-import { asBytes, readUtf8, toHex } from '../../base/util/bytes.ts';
+import { asBytes, readUtf8 } from '../../base/util/bytes.ts';
 import { type DerValue, derAt, readDer } from '../../base/util/der.ts';
 
 /** The attribute types that have a keyword, by OID. All others are written as their OID. */
@@ -35,7 +35,7 @@ function textOf({ content }: DerValue): string {
   const [type, value] = [derAt(content, 0), derAt(content, 1)];
   const number = numberOf(type.content);
   const keyword = KEYWORDS.get(number);
-  if (keyword === undefined || !TEXT_TAGS.has(value.tag)) return `${keyword ?? number}=#${toHex(value.bytes)}`;
+  if (keyword === undefined || !TEXT_TAGS.has(value.tag)) return `${keyword ?? number}=#${value.bytes.toHex()}`;
   return `${keyword}=${escaped(readUtf8(value.content, 0, value.content.length))}`;
 }
 

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { derAt } from '../../base/util/der.ts';
 
 /** What a Java key store holds. Everything in DER. */
@@ -58,21 +58,17 @@ function certificate(input: JksReader, version: number): Uint8Array {
 function unprotect(info: Buffer, secret: Buffer): Uint8Array {
   const bytes = Buffer.from(derAt(info, 0, 1).content);
   const key = bytes.subarray(SHA1_BYTES, -SHA1_BYTES);
-  let hash: Buffer = bytes.subarray(0, SHA1_BYTES);
+  let mask: Buffer = bytes.subarray(0, SHA1_BYTES);
   for (let at = 0; at < key.length; at++) {
-    if (at % SHA1_BYTES === 0) hash = sha1(secret, hash);
-    key[at] ^= hash[at % SHA1_BYTES];
+    if (at % SHA1_BYTES === 0) mask = sha1(secret, mask);
+    key[at] ^= mask[at % SHA1_BYTES];
   }
   if (!sha1(secret, key).equals(bytes.subarray(-SHA1_BYTES)))
     throw new Error('the key password differs from the store password');
   return key;
 }
 
-function sha1(...parts: readonly Buffer[]): Buffer {
-  const hash = createHash('sha1');
-  for (const part of parts) hash.update(part);
-  return hash.digest();
-}
+const sha1 = (...parts: readonly Buffer[]): Buffer => hash('sha1', Buffer.concat(parts), 'buffer');
 
 /** Reads numbers and bytes one after another. */
 class JksReader {

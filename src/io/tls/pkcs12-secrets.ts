@@ -1,6 +1,6 @@
 import { createDecipheriv, createHash, createHmac, pbkdf2Sync } from 'node:crypto';
+import { forge } from '../../base/util/forge.cjs';
 import { type Asn1, bytesIn, decode, numberOf, oidOf, partsOf } from './der.ts';
-import { forge } from './forge.cjs';
 
 /* The MAC and the encryption of a PKCS12 store. Undefined stands for no password, whose keys differ from an empty one's. */
 
@@ -147,12 +147,12 @@ function decipher(name: Cipher[0], key: Buffer, iv: Buffer, data: Buffer): Buffe
     return Buffer.concat([aes.update(data), aes.final()]);
   }
   const [keyText, ivText, text] = [key, iv, data].map((bytes) => bytes.toString('latin1'));
-  const rc2 = name === 'rc2' ? forge().rc2.createDecryptionCipher(keyText, 8 * key.length) : undefined;
-  const des = rc2 ? undefined : forge().cipher.createDecipher(key.length === 8 ? 'DES-CBC' : '3DES-CBC', keyText);
+  const rc2 = name === 'rc2' ? forge.rc2.createDecryptionCipher(keyText, 8 * key.length) : undefined;
+  const des = rc2 ? undefined : forge.cipher.createDecipher(key.length === 8 ? 'DES-CBC' : '3DES-CBC', keyText);
   rc2?.start(ivText);
   des?.start({ iv: ivText });
   const cipher = (rc2 ?? des)!;
-  cipher.update(forge().util.createBuffer(text));
+  cipher.update(forge.util.createBuffer(text));
   if (!cipher.finish()) throw new Error('the padding is invalid');
   return Buffer.from(cipher.output.getBytes(), 'latin1');
 }

@@ -1,4 +1,4 @@
-import { createECDH, createHash, createPrivateKey, pbkdf2Sync, randomBytes, sign } from 'node:crypto';
+import { createECDH, createPrivateKey, hash, pbkdf2Sync, randomBytes, sign } from 'node:crypto';
 import { writeDer } from '../../base/util/der.ts';
 
 /* The key pair of a secret. Every constant here is part of the format (docs/internals/protocol/encryption.md). */
@@ -55,14 +55,14 @@ export const randomKey = (): SecretKey => keyFrom(randomBytes(SEED_BYTES));
 
 /** The hash comes first because FIPS mode refuses short passwords. */
 const stretch = (password: string, salt: string): Buffer =>
-  pbkdf2Sync(createHash('sha256').update(password).digest(), salt, ITERATIONS, SEED_BYTES, 'sha512');
+  pbkdf2Sync(hash('sha256', password, 'buffer'), salt, ITERATIONS, SEED_BYTES, 'sha512');
 
 function keyFrom(seed: Buffer): SecretKey {
   const scalar = hex(((BigInt(`0x${seed.toString('hex')}`) % (ORDER - 1n)) + 1n).toString(16).padStart(64, '0'));
   const ecdh = createECDH('prime256v1');
   ecdh.setPrivateKey(scalar);
   const point = ecdh.getPublicKey();
-  const fingerprint = createHash('sha256').update(point).digest('hex').slice(0, 16);
+  const fingerprint = hash('sha256', point).slice(0, 16);
   const name = `${fingerprint}${NAME_SUFFIX}`;
   const subject = sequence(writeDer(0x31, sequence(COMMON_NAME, writeDer(0x0c, Buffer.from(name)))));
   const algorithm = sequence(EC_PUBLIC_KEY, CURVE);

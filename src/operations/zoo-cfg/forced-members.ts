@@ -1,7 +1,6 @@
-import { sha1 } from '@noble/hashes/legacy.js';
+import { hash } from 'node:crypto';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { formatZxid, longOf, maxZxid, nextZxid } from '../../base/model/zxid.ts';
-import { toHex } from '../../base/util/bytes.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../../seams/storage.ts';
@@ -137,7 +136,7 @@ function successorOf(found: Recovered, survivors: readonly { readonly id: number
   const ids = survivors.map(({ id }) => id).sort((a, b) => a - b);
   if (former === undefined) return undefined;
   const forced = pendingForce(found) ?? { from: former.id, epoch: found.currentEpoch };
-  return { id: toHex(sha1(Buffer.from(`${forced.from} ${ids.join()}`)).subarray(0, 8)), forced };
+  return { id: hash('sha1', `${forced.from} ${ids.join()}`).slice(0, 16), forced };
 }
 
 const linesOf = (text: string): string => text.replaceAll(/^/gm, '  ');

@@ -1,6 +1,5 @@
-import { sha1 } from '@noble/hashes/legacy.js';
+import { hash } from 'node:crypto';
 import { MAX_KEY_LENGTH } from '../../base/model/map-keys.ts';
-import { toHex } from '../../base/util/bytes.ts';
 import { orUndefined } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
@@ -38,7 +37,7 @@ export function storedKey(key: string, path: string): StoredKey {
   if (key.length > MAX_KEY_LENGTH)
     throw badArgument(`an orderingKey of ${key.length} characters exceeds the limit of ${MAX_KEY_LENGTH}`, path);
   const header = `${JSON.stringify(key)}\n`;
-  return { keyPrefix: `${KEY_PREFIX}${toHex(sha1(Buffer.from(header)).subarray(0, HASH_BYTES))}-`, header };
+  return { keyPrefix: `${KEY_PREFIX}${hash('sha1', header).slice(0, 2 * HASH_BYTES)}-`, header };
 }
 
 /** The result is no view of the Buffer pool, because many puts can be pending. */

@@ -1,6 +1,6 @@
-import { sha1 } from '@noble/hashes/legacy.js';
+import { hash } from 'node:crypto';
 import type { TlsFault } from '../../base/model/errors.ts';
-import { type Octets, octetsFromBytes, octetsToBytes, toHex } from '../../base/util/bytes.ts';
+import { type Octets, octetsFromBytes, octetsToBytes } from '../../base/util/bytes.ts';
 import type { Clock } from '../../seams/clock.ts';
 import {
   type EncryptingSockets,
@@ -26,9 +26,7 @@ const fingerprintIn = (hello: string): string => hello.slice(1, HELLO_BYTES);
 
 export function encrypting(sockets: Sockets, clock: Clock, isBroken = () => false): EncryptingSockets {
   const encrypt = ({ scope, secrets }: SharedSecrets): SecretSockets => {
-    const fingerprints = secrets.map((secret) =>
-      toHex(sha1(Buffer.from(`${scope} ${secret.trim()}`))).slice(0, HELLO_BYTES - 1),
-    );
+    const fingerprints = secrets.map((secret) => hash('sha1', `${scope} ${secret.trim()}`).slice(0, HELLO_BYTES - 1));
     const connect: Sockets['connect'] = (host, port, handler) =>
       dial(sockets, host, port, fingerprints[0], isBroken, handler);
     const listen: Sockets['listen'] = (host, port, accept, done, refused) =>

@@ -27,6 +27,7 @@ export async function buildRelease<Exports = typeof import('zab-ensemble')>(
     format: 'cjs',
     target: 'node26',
     shims: true,
+    // Only the releases import @noble/hashes.
     noExternal: [/^p-/, /^@noble\//],
     esbuildOptions(options) {
       // Release 0.7.0 imports version 1 of this package, whose paths and arguments differ.
