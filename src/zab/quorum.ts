@@ -84,9 +84,7 @@ class VoterRule {
     this.#hierarchical = voters.some((v) => v.group !== undefined);
     for (const v of voters) this.#weights.set(v.id, v.weight ?? 1);
     if (!this.#hierarchical) return;
-    const byGroup = new Map<number | undefined, Voter[]>();
-    for (const v of voters) byGroup.set(v.group, [...(byGroup.get(v.group) ?? []), v]);
-    for (const members of byGroup.values()) {
+    for (const members of Map.groupBy(voters, (v) => v.group).values()) {
       const total = members.reduce((sum, v) => sum + this.weight(v.id), 0);
       if (total === 0) continue;
       const parts = members.map((v) => ({ bit: bit(v.id), weight: this.weight(v.id) }));

@@ -148,7 +148,7 @@ function readData(data: unknown): Uint8Array | null {
 }
 
 function wellFormed(key: string, text: string): string {
-  if (/\p{Surrogate}/u.test(text)) throw new Error(`"${key}" has an unpaired surrogate, which UTF-8 cannot encode`);
+  if (!text.isWellFormed()) throw new Error(`"${key}" has an unpaired surrogate, which UTF-8 cannot encode`);
   return text;
 }
 

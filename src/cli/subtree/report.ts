@@ -77,10 +77,9 @@ export function summaryOf(changes: readonly Change[]): Summary {
   const pathsOf = (...types: readonly Change['type'][]): Set<string> =>
     new Set(changes.filter(({ type }) => types.includes(type)).map(({ path }) => path));
   const created = pathsOf('create');
-  const changed = [...pathsOf('data', 'acl', 'sequence')].filter((path) => !created.has(path));
   return {
     created: created.size,
-    changed: changed.length,
+    changed: pathsOf('data', 'acl', 'sequence').difference(created).size,
     deleted: pathsOf('delete').size,
     skipped: pathsOf('skip').size,
   };

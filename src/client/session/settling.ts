@@ -8,16 +8,13 @@ import { ZabError } from '../../base/model/errors.ts';
  * in such a reaction, one microtask later. Successful calls have no extra cost.
  */
 
-/** Recaptures the stack of an error. Only V8 is guaranteed to provide it. */
-const { captureStackTrace } = Error as { captureStackTrace?: (error: Error, below: unknown) => void };
-
 /**
  * Rejects the promise of a call in the next microtask. `resolve` and `reject` are those of its `new
  * Promise`.
  */
 export function fail(resolve: (value: never) => void, reject: (error: unknown) => void, error: unknown): void {
   const reaction = (): void => {
-    if (error instanceof ZabError) captureStackTrace?.(error, reaction);
+    if (error instanceof ZabError) Error.captureStackTrace(error, reaction);
     reject(error);
   };
   // This `then` leads V8 to the promise of the call. After the rejection `resolve` has no effect.

@@ -53,5 +53,5 @@ const hashed = (text: string): Octets => (/^[\0-\xff]*$/.test(text) ? (text as O
 
 /** A nonce: 30 random bytes in base64. */
 export function newNonce(random: Random): Octets {
-  return octetsFromText(btoa(String.fromCharCode(...Array.from({ length: 30 }, () => random.below(256)))));
+  return octetsFromText(Uint8Array.from({ length: 30 }, () => random.below(256)).toBase64());
 }

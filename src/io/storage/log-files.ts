@@ -54,7 +54,7 @@ export function* firstRecord(disk: Disk, file: LogFile): Steps<FoundRecord | und
 
 /** The last record in these files, oldest first; undefined if they hold none. */
 export function* lastRecord(disk: Disk, logs: readonly LogFile[]): Steps<FoundRecord | undefined> {
-  for (const file of [...logs].reverse()) {
+  for (const file of logs.toReversed()) {
     const found: FoundRecord[] = [];
     const { end } = yield* readLogFile(disk, file, Number.MAX_SAFE_INTEGER, (zxid, payload) => {
       found[0] = { zxid, payload };
@@ -215,7 +215,7 @@ export const beginsHistory = (first: Long, firstFile: Long): boolean =>
 
 /** Truncates a torn write, newest file first. Nothing must be appended until this is durable. */
 export function* repair(disk: Disk, dirs: StoreDirs, repairs: readonly LogPosition[]): Steps<void> {
-  for (const { file, offset } of [...repairs].reverse()) yield* truncateFile(disk, dirs, file, offset);
+  for (const { file, offset } of repairs.toReversed()) yield* truncateFile(disk, dirs, file, offset);
 }
 
 /**

@@ -138,7 +138,7 @@ export class FleetLinks implements LinkExtension, Guide, Guided, Surveyed {
   }
 
   #reportOf(id: number): InstanceReport | undefined {
-    const learner = [...this.#peer.learners.values()].find(({ serverId }) => serverId === id);
+    const learner = this.#peer.learners.values().find(({ serverId }) => serverId === id);
     return (learner && this.#stateOf(learner.link)?.report) ?? this.guidance.instances.find((one) => one.id === id);
   }
 

@@ -154,7 +154,7 @@ export class Peers {
 
   /** Whether `discover` has returned, and every known address has been tried. */
   get hasTriedAll(): boolean {
-    return this.#host.discovery.hasReturned && [...this.#entries.values()].every(({ last }) => last !== undefined);
+    return this.#host.discovery.hasReturned && this.#entries.values().every(({ last }) => last !== undefined);
   }
 
   get round(): QueryRound {
@@ -252,7 +252,7 @@ export class Peers {
    * repeating them all, one of them would always time out.
    */
   #isStalled({ needsAll }: Pace): boolean {
-    return needsAll && this.#entries.size > MANY_ADDRESSES && [...this.#entries.values()].some(isSilent);
+    return needsAll && this.#entries.size > MANY_ADDRESSES && this.#entries.values().some(isSilent);
   }
 
   /** An overloaded instance is silent too. If every instance retried every other, that would sustain the overload. */

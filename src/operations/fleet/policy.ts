@@ -300,7 +300,7 @@ function relocated(servers: readonly ServerSpec[], { instances }: FleetView): re
   }
   for (;;) {
     const next = servers.map((server) => moves.get(server.id) ?? server);
-    const blocked = [...moves.values()].find((server) => collides(server, next));
+    const blocked = moves.values().find((server) => collides(server, next));
     if (blocked === undefined) return next;
     moves.delete(blocked.id);
   }

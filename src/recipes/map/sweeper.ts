@@ -2,7 +2,6 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { randomOf } from '../../client/kept/session-state.ts';
 import { sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -36,11 +35,7 @@ const isDue = (expiry: Expiry | undefined, now: Now): boolean =>
   expiry !== undefined && expiry.deadline <= now.mtime && compareZxid(expiry.mzxid, now.mzxid) < 0;
 
 /** Any deletion conflicts with a group that has its counter. The groups share a transaction until that happens. */
-function byCounter(keys: readonly string[]): string[][] {
-  const groups = new Map<number, string[]>();
-  for (const key of keys) getOrAdd(groups, counterIndexOf(key), () => []).push(key);
-  return [...groups.values()];
-}
+const byCounter = (keys: readonly string[]): string[][] => [...Map.groupBy(keys, counterIndexOf).values()];
 
 export interface SweeperHost<T, Input> {
   readonly source: () => Session | KeptSession;

@@ -108,7 +108,7 @@ function checkedItems(items: readonly string[]): readonly string[] {
   if (!Array.isArray(items) || items.length === 0) throw badArgument('the items must be a non-empty array');
   const seen = new Set<string>();
   for (const item of items) {
-    if (typeof item !== 'string' || item === '' || /\p{Surrogate}/u.test(item))
+    if (typeof item !== 'string' || item === '' || !item.isWellFormed())
       throw badArgument(`an item must be a non-empty, well-formed string, not ${show(item)}`);
     if (seen.has(item)) throw badArgument(`the item ${show(item)} is listed twice`);
     seen.add(item);

@@ -163,15 +163,13 @@ export class VoteScreen {
   /** Whether the ensemble is known to have served before, so that an empty server might have lost writes. */
   get knowsOfHistory(): boolean {
     const { history, identity } = this.#host;
-    return (
-      !history.lastLogged.isZero() || identity.committed !== undefined || [...this.#heard.values()].some(showsHistory)
-    );
+    return !history.lastLogged.isZero() || identity.committed !== undefined || this.#heard.values().some(showsHistory);
   }
 
   get #knowsOfIdentity(): boolean {
     return (
       this.#host.identity.committed !== undefined ||
-      [...this.#heard.values()].some((n) => n.extension?.ensemble !== undefined)
+      this.#heard.values().some((n) => n.extension?.ensemble !== undefined)
     );
   }
 

@@ -397,7 +397,7 @@ export class Leader {
    */
   overtaken(voter: number): void {
     if (this.#phase === 'broadcast' || this.#ctx.config.quorum.isQuorum(this.#identifiedVoters())) return;
-    const isTransferring = [...this.#handles.values()].some((h) => h.bit !== 0 && !h.isWaiting);
+    const isTransferring = this.#handles.values().some((h) => h.bit !== 0 && !h.isWaiting);
     if (isTransferring && this.#ctx.now - this.#advancedAt < this.#ctx.config.initTime) return;
     this.#ctx.restartElection(`server ${voter} has moved on to a later election before a quorum connected`, 'info');
   }
