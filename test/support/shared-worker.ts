@@ -1,6 +1,5 @@
 import { aroundAll, vi } from 'vitest';
 import { THRESHOLDS } from '../../src/base/util/thresholds.ts';
-import { jobs } from '../../src/client/session/announcements.ts';
 import { Tracker } from '../../src/testing/scopes/tracker.ts';
 import { Kernel } from '../../src/testing/time/kernel.ts';
 import { currentScope } from './scope.ts';
@@ -31,9 +30,8 @@ function restore(): void {
   Object.assign(THRESHOLDS, thresholds);
   Tracker.prototype.acquire = acquire;
   Kernel.prototype.keepRunning = keepRunning;
-  // An open simulation and a simulated job that never ends both keep async hooks enabled, which slow down every promise.
+  // An open simulation keeps async hooks enabled, which slow down every promise.
   for (const [user, tracker] of trackers) tracker.release(user);
-  jobs.storage?.disable();
 }
 
 aroundAll((runFile) => runFile().finally(restore));

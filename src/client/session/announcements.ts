@@ -1,6 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Session } from '../../api/session.ts';
-import { acrossCopies } from '../../base/util/across-copies.ts';
 import { detached } from '../../base/util/detached.ts';
 
 /*
@@ -16,16 +15,14 @@ export interface Payer {
   readonly announcesCalls: boolean;
 }
 
-interface Jobs {
-  readonly storage: AsyncLocalStorage<unknown>;
-  running: number;
-}
-
 /** The async context of jobs, which recipes/runtime/job.ts enters. */
-export const jobs = acrossCopies('jobs', (): Jobs => ({ storage: new AsyncLocalStorage(), running: 0 }));
+export const jobs = new AsyncLocalStorage<{ readonly signal: AbortSignal; readonly payer?: Payer }>();
 
-export const currentPayer = (): Payer | undefined =>
-  jobs.running === 0 ? undefined : (jobs.storage.getStore() as { readonly payer?: Payer } | undefined)?.payer;
+/** A job that has ended pays for nothing, although a timer can keep its context. */
+export function currentPayer(): Payer | undefined {
+  const job = jobs.getStore();
+  return job?.signal.aborted ? undefined : job?.payer;
+}
 
 /** Announces the calls that `write` makes before it returns as those of `claim`, if there is one. */
 export function announced<T>(session: Pick<Session, 'multi'>, claim: string | undefined, write: () => T): T {

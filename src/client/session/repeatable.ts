@@ -1,6 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ZabError } from '../../base/model/errors.ts';
-import { acrossCopies } from '../../base/util/across-copies.ts';
 import { bound } from '../../base/util/detached.ts';
 import { badArgument } from './arguments.ts';
 import { inWorks } from './late-work.ts';
@@ -21,24 +20,16 @@ interface Run {
   isOver?: boolean;
 }
 
-interface Runs {
-  /** The function that is on the stack. */
-  current: Run | undefined;
-  /** Follows the functions that can await. It slows every promise, so it is disabled between them. */
-  readonly storage: AsyncLocalStorage<Run | undefined>;
-  pending: number;
-}
-
-const runs = acrossCopies(
-  'repeatable-runs-2',
-  (): Runs => ({ current: undefined, storage: new AsyncLocalStorage(), pending: 0 }),
-);
+/** Has the function that is on the stack. */
+const runs: { current?: Run } = { current: undefined };
+/** Follows the functions that can await. */
+const storage = new AsyncLocalStorage<Run | undefined>();
 
 function within<T>(run: Run | undefined, call: () => T): T {
   const outer = runs.current;
   runs.current = run;
   try {
-    return runs.pending === 0 ? call() : runs.storage.run(run, call);
+    return call();
   } finally {
     runs.current = outer;
   }
@@ -55,13 +46,11 @@ export function repeatable<Value, T>(path: string, fn: (value: Value) => T, canA
     const run: Run = (last = { path });
     const end = (): void => {
       run.isOver = true;
-      if (canAwait && --runs.pending === 0) runs.storage.disable();
       if (run.refusal !== undefined) throw run.refusal;
     };
-    if (canAwait) runs.pending++;
     let result: T | undefined;
     try {
-      result = within(run, () => fn(value));
+      result = within(run, () => (canAwait ? storage.run(run, fn, value) : fn(value)));
       return result instanceof Promise ? (result.finally(end) as T) : result;
     } finally {
       if (!(result instanceof Promise)) end();
@@ -72,19 +61,21 @@ export function repeatable<Value, T>(path: string, fn: (value: Value) => T, canA
 /** Whether the code on the stack belongs to such a function. */
 export const isInRepeatable = (): boolean => runs.current !== undefined;
 
+const currentRun = (): Run | undefined => runs.current ?? storage.getStore();
+
 /**
  * Runs what belongs neither to such a function nor to the caller's work (late-work.ts) although they have caused it,
  * such as a listener or a request of a recipe.
  */
 export const asLibrary = <T>(call: () => T): T =>
-  inWorks(undefined, runs.current === undefined && runs.pending === 0 ? call : () => within(undefined, call));
+  inWorks(undefined, currentRun() === undefined ? call : () => within(undefined, () => storage.run(undefined, call)));
 
 /**
  * The result of a write that starts now, if it is refused. A synchronous function cannot await its write, so the
  * rejection counts as handled: it would end the process, although the update reports the same error.
  */
 export function refusedWrite(call: PropertyKey): Promise<never> | undefined {
-  const run = runs.current ?? (runs.pending === 0 ? undefined : runs.storage.getStore());
+  const run = currentRun();
   if (run === undefined || run.isOver) return undefined;
   if (run !== runs.current) return void (run.write ??= call);
   const problem = `${String(call)} was called inside the function of an update or a transaction, which can be repeated`;

@@ -32,21 +32,13 @@ interface JobTerms extends Pick<Owner, 'gaveUp' | 'payer'> {
 }
 
 /** The job that has made the current call. It might have ended. */
-export const currentJob = (): Owner | undefined => jobs.storage.getStore() as Owner | undefined;
+export const currentJob = (): Owner | undefined => jobs.getStore() as Owner | undefined;
 
 /** Calls `job`, and settles as it does. Rejects with the reason of `limit` if that is aborted first. */
 export async function runJob<T>({ session, work, limit, gaveUp, payer }: JobTerms, job: () => T): Promise<Awaited<T>> {
-  const { storage } = jobs;
   const over = new LightSignal();
   const owner: Owner = { drain: internalsOf(session).drain, signal: over.signal, gaveUp, payer };
-  const call = async (): Promise<Awaited<T>> => {
-    jobs.running++;
-    try {
-      return await work.enter(() => storage.run(owner, job));
-    } finally {
-      jobs.running--;
-    }
-  };
+  const call = async (): Promise<Awaited<T>> => await work.enter(() => jobs.run(owner, job));
   try {
     return await (limit === undefined ? call() : until(limit, call()));
   } catch (error) {
