@@ -274,6 +274,12 @@ export const examplesRunOnNode: Rule = (files) =>
       return /\btsx\b/.test(text) ? `${path}: uses tsx` : [];
     });
 
+const TYPE_ASSERTIONS: readonly RegExp[] = [/\b(?:expectTypeO[f]|assertTyp[e])\b/, /^\s*\/[/*] *@ts-expect-erro[r]/m];
+
+/** The compiler checks no other tests, so an assertion about a type could not fail there. */
+export const typesAssertedWhereChecked: Rule = (files) =>
+  findLines(files, (path) => /^test\/(?!compatibility\/types\/).*\.ts$/.test(path), TYPE_ASSERTIONS);
+
 const READERS_OF_MESSAGES = new Set([
   // Errors of V8, Node.js and OpenSSL that have no field for it.
   'src/cli/subtree/file-format.ts',

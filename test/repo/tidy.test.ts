@@ -213,6 +213,11 @@ const cases: Record<string, Case> = {
     bad: { 'examples/a.ts': 'class A { constructor(readonly a: number) {} }' },
     says: /examples\/a\.ts: .*parameter property/,
   },
+  'types are asserted only where the compiler checks them': {
+    rule: rules.typesAssertedWhereChecked,
+    bad: { 'test/unit/a.test.ts': `${'expect'}TypeOf(1);`, 'test/compatibility/types/a.ts': `${'expect'}TypeOf(1);` },
+    says: /test\/unit\/a\.test\.ts:1/,
+  },
   'only isolated tests mock modules': {
     rule: rules.mocksAreIsolated,
     bad: {

@@ -1,6 +1,14 @@
 import { expectTypeOf } from 'vitest';
 import type { EnsembleNode } from '../../../src/index.ts';
-import { type Codec, json, Queue, SharedMap, SharedValue } from '../../../src/recipes/index.ts';
+import {
+  type Codec,
+  json,
+  Queue,
+  SharedMap,
+  SharedValue,
+  type StandardSchema,
+  text,
+} from '../../../src/recipes/index.ts';
 
 /* `npm run check` compiles this directory. The exported functions are only compiled, never called. */
 
@@ -16,6 +24,8 @@ interface Order {
 }
 
 type Stored = { readonly total: number; readonly placed: string };
+type Limit = { readonly max: number };
+type Tagged = { list?: string };
 type Tree = string | Tree[] | { readonly [name: string]: Tree };
 
 export function plainTypesStay(): void {
@@ -50,6 +60,28 @@ export async function aDateIsReadAsAString(node: EnsembleNode, order: Order): Pr
 
   // @ts-expect-error: no Date is read.
   await SharedMap.open<Order>(node, '/a', { codec: json() });
+}
+
+export function aSchemaGivesInputAndOutput({ session }: EnsembleNode, tags: StandardSchema<string[], Tagged>): void {
+  const value = new SharedValue(session, '/a', { codec: json(tags), initial: {} });
+  expectTypeOf(value).toEqualTypeOf<SharedValue<string[], Tagged>>();
+  expectTypeOf(new Queue(session, '/a', { codec: json(tags) })).toEqualTypeOf<Queue<string[], Tagged>>();
+}
+
+export function aCodecWithOneTypeGivesIt({ session }: EnsembleNode, check: (value: unknown) => Limit): void {
+  const nullable = new SharedValue(session, '/a', { codec: json<Limit | null>(), initial: null });
+  expectTypeOf(nullable).toEqualTypeOf<SharedValue<Limit | null>>();
+  const list = new SharedValue(session, '/a', { codec: json<string[]>(), initial: [] });
+  expectTypeOf(list).toEqualTypeOf<SharedValue<string[]>>();
+  const widened = new SharedValue(session, '/a', { codec: json<Limit>(), initial: null });
+  expectTypeOf(widened).toEqualTypeOf<SharedValue<Limit | null>>();
+  const inline = new SharedValue(session, '/a', {
+    codec: { decode: (data) => text.decode(data).split(','), encode: (words) => words.join() },
+    initial: [],
+  });
+  expectTypeOf(inline).toEqualTypeOf<SharedValue<string[]>>();
+  const checked = new SharedValue(session, '/a', { codec: json(check), initial: { max: 1 } });
+  expectTypeOf(checked).toEqualTypeOf<SharedValue<Limit>>();
 }
 
 export const inGenericCode = <T>(node: EnsembleNode): Queue<T> =>

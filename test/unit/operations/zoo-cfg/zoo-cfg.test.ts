@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createEnsembleNode, digestId, type EnsembleNodeOptions, ZabError } from '../../../../src/index.ts';
+import { createEnsembleNode, digestId, ZabError } from '../../../../src/index.ts';
 import { parseZooCfg, type ZooCfgContext } from '../../../../src/operations/zoo-cfg/zoo-cfg.ts';
 
 const BASE = 'dataDir=/var/zk\nclientPort=2181\nautopurge.purgeInterval=1\n';
@@ -48,7 +48,7 @@ describe('a file without server lines', () => {
       insecure: 'warn',
     });
     expect([warnings, autocreate]).toEqual([[], true]);
-    expect(createEnsembleNode(options satisfies EnsembleNodeOptions).id).toBe(1);
+    expect(createEnsembleNode(options).id).toBe(1);
   });
 
   test('takes its id from the data directory', () => {

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, expectTypeOf, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import {
   type Codec,
@@ -151,7 +151,6 @@ describe('a schema', () => {
 
   it('has its input written and stored, and its output read', async () => {
     const value = new SharedValue(session, '/tags', { codec: json(tags), initial: {} });
-    expectTypeOf(value).toEqualTypeOf<SharedValue<string[], { list?: string }>>();
     expect((await sim.run(value.get())).value).toEqual(['none']);
     const append = (tag: string) => value.update((all) => ({ list: [...all, tag].join() }));
     expect(await sim.run(Promise.all([append('a'), append('b')]))).toEqual([
@@ -163,7 +162,6 @@ describe('a schema', () => {
 
   it('has its input put into a queue, and its output delivered', async () => {
     const queue = new Queue(session, '/tag-queue', { codec: json(tags) });
-    expectTypeOf(queue).toEqualTypeOf<Queue<string[], { list?: string }>>();
     await sim.run(queue.put({ list: 'a,b' }));
     expect(await sim.run(queue.run(({ value }) => value))).toEqual(['a', 'b']);
   });
@@ -287,22 +285,6 @@ describe('the search for defaults', () => {
     const codec = codecOf((input) => Object.assign(input, { a: input }));
     expect(encoded(codec, { n: 1 }, '/a')).toBe('{"n":1}');
   });
-});
-
-it('infers the types of a codec with one type as before', () => {
-  const nullable = new SharedValue(session, '/types', { codec: json<Limit | null>(), initial: null });
-  expectTypeOf(nullable).toEqualTypeOf<SharedValue<Limit | null>>();
-  const list = new SharedValue(session, '/types', { codec: json<string[]>(), initial: [] });
-  expectTypeOf(list).toEqualTypeOf<SharedValue<string[]>>();
-  const widened = new SharedValue(session, '/types', { codec: json<Limit>(), initial: null });
-  expectTypeOf(widened).toEqualTypeOf<SharedValue<Limit | null>>();
-  const inline = new SharedValue(session, '/types', {
-    codec: { decode: (data) => text.decode(data).split(','), encode: (words) => words.join() },
-    initial: [],
-  });
-  expectTypeOf(inline).toEqualTypeOf<SharedValue<string[]>>();
-  const checked = new SharedValue(session, '/types', { codec: json(checkLimit), initial: { max: 1 } });
-  expectTypeOf(checked).toEqualTypeOf<SharedValue<Limit>>();
 });
 
 it('refuses a default of the current time that JSON cannot hold', () => {
