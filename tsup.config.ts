@@ -211,6 +211,7 @@ const library: Options = {
 const BUILDS: Options[] = [
   // The replica thread's entry point sits next to the library that starts it, also from CJS.
   { ...library, entry: { ...PUBLISHED, worker: 'src/worker.ts', cli: 'src/cli.ts' }, format: ['esm'] },
+  // Only Jest loads this build, because its `require` takes no ES module without a flag.
   // `treeshake` lets Rollup write the CommonJS modules. tsup's own way replaces private fields and `??` by slower code.
   // p-queue is published only as an ES module, which Jest cannot require.
   { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true, noExternal: ['p-queue'] },

@@ -1,6 +1,6 @@
 /**
- * Makes `instanceof type` true for the instances of every copy of the class. A process has two when
- * it loads the package both as an ES module and as CommonJS. Subclasses keep the ordinary check.
+ * Makes `instanceof type` true for the instances of every copy of the class. The replica thread of a bundle has one
+ * copy, and its `thread.module` another. Subclasses keep the ordinary check.
  */
 export function brand(type: { readonly prototype: object }, name: string): void {
   const key = Symbol.for(`zab-ensemble.${name}`);

@@ -1,5 +1,4 @@
 import { type AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
-import { acrossCopies } from './across-copies.ts';
 
 /*
  * Timers, sockets and promises inherit the async context (the stores of every `AsyncLocalStorage`) of the code that
@@ -28,8 +27,8 @@ function emptyResource(): AsyncResource {
 
 const empty = emptyResource();
 
-/** The storages whose stores survive {@link detached}: the simulator's. All copies of this package share the set. */
-export const keptStorages: Set<AsyncLocalStorage<unknown>> = acrossCopies('kept-storages', () => new Set());
+/** The storages whose stores survive {@link detached}: the simulator's. */
+export const keptStorages = new Set<AsyncLocalStorage<unknown>>();
 
 /** Calls `fn` synchronously, outside the caller's async context. */
 export function detached<T>(fn: () => T): T {

@@ -167,8 +167,8 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
       const began = this.#clock.now();
       try {
         const session = await this.#openUnless(signal);
-        hasOpened = true;
         this.#follow(session);
+        hasOpened = true;
         this.current = session;
         this.#failure = undefined;
         if (!signal.aborted) this.emit('session', session);

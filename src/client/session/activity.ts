@@ -2,7 +2,7 @@ import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 
 /** The key under which a simulated clock learns what the recipes of its process give to the application. */
-export const ACTIVITY_OBSERVER: unique symbol = Symbol.for('zab-ensemble.activity-observer');
+export const ACTIVITY_OBSERVER: unique symbol = Symbol('zab-ensemble.activity-observer');
 
 interface Holding {
   readonly session: Session;

@@ -1,5 +1,4 @@
 import { ZabError } from '../../base/model/errors.ts';
-import { brand } from '../../base/util/brand.ts';
 import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 
 /** The reason with which a shutdown aborts work and rejects calls. */
@@ -8,7 +7,6 @@ export class ShutdownError extends ZabError {
     super('NODE_STOPPED', 'NODE_STOPPED: the node is shutting down', 'not-done');
   }
 }
-brand(ShutdownError, 'ShutdownError');
 
 /** Counts work that is in progress. */
 class Running {

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Watcher } from '../../api/watches.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -12,7 +13,7 @@ import type { LeaseTerms } from './lease-terms.ts';
 import type { Feed } from './watches.ts';
 
 /** The key under which a session exposes its non-public state to the recipes. */
-export const INTERNALS: unique symbol = Symbol.for('zab-ensemble.session-internals');
+export const INTERNALS: unique symbol = Symbol('zab-ensemble.session-internals');
 
 export interface SessionInternals {
   /** The clock of the session's timeout, and the default of its recipes. */
@@ -71,12 +72,12 @@ export interface SessionInternals {
 }
 
 /** The key under which `node.session` has its node. It is not in the internals, so that a simulation can wrap it. */
-export const OWN_NODE: unique symbol = Symbol.for('zab-ensemble.own-node');
+export const OWN_NODE: unique symbol = Symbol('zab-ensemble.own-node');
 
 export const nodeOf = (session: object): EnsembleNode | undefined => Reflect.get(session, OWN_NODE);
 
 /** The key under which a simulated clock learns of the holds of its process. */
-export const HOLD_OBSERVER: unique symbol = Symbol.for('zab-ensemble.hold-observer');
+export const HOLD_OBSERVER: unique symbol = Symbol('zab-ensemble.hold-observer');
 
 export interface ObservingClock extends Clock {
   /** A hold has started. The returned function is called when it is in doubt or has ended. */
@@ -85,7 +86,14 @@ export interface ObservingClock extends Clock {
 
 /** Empty for a session that this library did not create. */
 export const internalsOf = (session: object): Partial<SessionInternals> =>
-  (session as { readonly [INTERNALS]?: Partial<SessionInternals> })[INTERNALS] ?? {};
+  (session as { readonly [INTERNALS]?: Partial<SessionInternals> })[INTERNALS] ?? noInternals(session);
+
+/** Refuses the session of another copy. Both would count its names from 1, and neither would know the other's jobs. */
+function noInternals(session: object): object {
+  if (!Object.getOwnPropertySymbols(session).some(({ description }) => description === INTERNALS.description))
+    return {};
+  throw new ZabError('BAD_OPTIONS', 'the session belongs to another copy of zab-ensemble: install and bundle only one');
+}
 
 /** Sees through a proxy, such as a simulation puts around a session. */
 export const isSameSession = (a: object, b: object): boolean =>

@@ -3,7 +3,6 @@ import type Long from 'long';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
-import { acrossCopies } from '../../base/util/across-copies.ts';
 import { onAbort } from '../../io/async/abort.ts';
 import { parentOf } from '../../tree/paths.ts';
 import { internalsOf, isSameSession } from './internals.ts';
@@ -53,7 +52,7 @@ const MAX_OWN_WRITES = 100_000;
 /** The work that a call belongs to, from the outermost to the innermost. */
 export type Works = readonly HeldWork[];
 
-const storage = acrossCopies('works', () => new AsyncLocalStorage<Works | undefined>());
+const storage = new AsyncLocalStorage<Works | undefined>();
 
 /** The zxid up to which the session is known to have lived. */
 const liveZxidOf = (session: Session): Long => internalsOf(session).liveZxid?.() ?? session.lastZxid;

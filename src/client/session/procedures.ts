@@ -5,7 +5,6 @@ import { Err } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Acl, MultiRequest } from '../../base/model/records.ts';
 import { frozenZxid } from '../../base/model/zxid.ts';
-import { brand } from '../../base/util/brand.ts';
 import { octetsFromText } from '../../base/util/bytes.ts';
 import { messageOf } from '../../base/util/exceptions.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
@@ -40,7 +39,6 @@ export class ProcedureError extends ZabError {
     super(code, `${code}: procedure ${procedure} ${problem}`, 'not-done');
   }
 }
-brand(ProcedureError, 'ProcedureError');
 
 /** Whether `name` is a valid procedure name. */
 export const isProcedureName = (name: unknown): name is string =>

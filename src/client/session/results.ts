@@ -2,7 +2,6 @@ import type { MultiErrorResults, MultiResult } from '../../api/operations.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { MultiOp } from '../../base/model/records.ts';
-import { brand } from '../../base/util/brand.ts';
 import { memoizeLast } from '../../base/util/memoize-last.ts';
 import { isRootQuota, outer, parentOf } from '../../tree/paths.ts';
 import type { OpResult } from '../../tree/tree.ts';
@@ -21,7 +20,6 @@ export class MultiError extends ZabError implements MultiErrorResults {
     super(error.code, `${error.message} (part ${part} of ${of})`, 'not-done', error.path);
   }
 }
-brand(MultiError, 'MultiError');
 
 /**
  * The results of a multi that was applied, one for each operation

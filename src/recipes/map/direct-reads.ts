@@ -1,7 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { MAX_KEY_LENGTH } from '../../base/model/map-keys.ts';
-import { acrossCopies } from '../../base/util/across-copies.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import { isInRepeatable } from '../../client/session/repeatable.ts';
@@ -21,7 +20,7 @@ import { immutable, readable } from './immutable.ts';
 type AnyMap = MapParts<unknown, never>;
 
 /** Has the reads of the function that is on the stack. */
-export const running = acrossCopies('map-function', (): { reads: DirectReads | undefined } => ({ reads: undefined }));
+export const running: { reads: DirectReads | undefined } = { reads: undefined };
 
 const INSTEAD_OF_ALL =
   'count the keys in a key of their own, as in tx.set("count", (tx.get("count") ?? 0) + 1), or write const keys = [...map.keys()] before the call and read each with tx.get(key)';

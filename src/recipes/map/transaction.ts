@@ -1,6 +1,5 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { acrossCopies } from '../../base/util/across-copies.ts';
 import { show } from '../../base/validation/values.ts';
 import { currentPayer } from '../../client/session/announcements.ts';
 import { badArgument } from '../../client/session/arguments.ts';
@@ -74,8 +73,8 @@ export interface MapTransaction<T, Input = T> {
   done(delivery: Delivery<unknown>): void;
 }
 
-/** By SharedMap. The maps of a transaction can come from different copies of the package. */
-export const MAP_PARTS = acrossCopies('map-parts', () => new WeakMap<object, MapParts<unknown, never>>());
+/** By SharedMap. */
+export const MAP_PARTS = new WeakMap<object, MapParts<unknown, never>>();
 
 /** One run of a transaction's function. */
 interface Life {

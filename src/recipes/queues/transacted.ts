@@ -1,7 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { acrossCopies } from '../../base/util/across-copies.ts';
 import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
 import type { QueueContext } from './context.ts';
 import type { Completion } from './delivery.ts';
@@ -11,8 +10,8 @@ import { repairQueue } from './repair.ts';
 
 /* The puts and completions of a transaction that also has the writes of maps. */
 
-/** By Queue. A map and a queue can come from different copies of the package. */
-export const QUEUE_PARTS = acrossCopies('queue-parts', () => new WeakMap<object, QueuePart>());
+/** By Queue. */
+export const QUEUE_PARTS = new WeakMap<object, QueuePart>();
 
 interface PutStep {
   readonly queue: QueuePart;

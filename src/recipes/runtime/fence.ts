@@ -4,7 +4,6 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
-import { acrossCopies } from '../../base/util/across-copies.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { WAIT_OPTIONS } from '../../client/session/call-options.ts';
@@ -79,7 +78,7 @@ export function countWrite({ unseen }: Fence, session: Session): (error?: unknow
 }
 
 /** By token, so that a copy of a hold works too. */
-const fences = acrossCopies('fences', () => new WeakMap<object, Fence>());
+const fences = new WeakMap<object, Fence>();
 
 export function registerFence(token: object, fence: Fence): void {
   fences.set(token, fence);

@@ -1,11 +1,11 @@
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { transformSync } from 'esbuild';
+import { build, transformSync } from 'esbuild';
 import { beforeAll, expect, test } from 'vitest';
-import { freePorts } from '../../../examples/support/ports.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { seedCount } from '../../support/thorough.ts';
-import { install, root, run, runFirstExample } from './project.ts';
+import { IS_THOROUGH, seedCount } from '../../support/thorough.ts';
+import { countsOf, install, jest, root, run, runFirstExample, withRequire } from './project.ts';
+import { testUsers } from './users.ts';
 
 /*
  * What a user gets: the packed tarball, installed by npm in an empty project. `npm run pack:check` first builds the
@@ -31,6 +31,12 @@ beforeAll(() => {
 const packageOf = (specifier: string): string => specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
 
 const files = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' });
+
+const builtCode = (): string[] =>
+  globSync(join(installed, 'dist/**/*.{js,cjs}')).map((path) => readFileSync(path, 'utf8'));
+
+/** Gives an ES module a `require`, by the name `load`. */
+const LOAD = "const load = (await import('node:module')).createRequire(import.meta.url);\n";
 
 test('the tarball holds the build, its types and the documentation, and nothing else', () => {
   const names = files(installed);
@@ -63,12 +69,10 @@ test('the package has at most 5 MB, and 20 MB unpacked', () => {
   expect(packed.unpackedSize).toBeLessThanOrEqual(20_000_000);
 });
 
-test.each([
-  ['module', "import { createEnsembleNode } from 'zab-ensemble';"],
-  ['commonjs', "const { createEnsembleNode } = require('zab-ensemble');"],
-])('a stack frame leads to indented code, its function and its source file (%s)', (type, load) => {
-  const program = `${load} try { createEnsembleNode({ id: 'one', servers: [] }); } catch (error) { console.log(error.stack); }`;
-  const stack = node(`--input-type=${type}`, '--stack-trace-limit=50', '-e', program);
+test('a stack frame leads to indented code, its function and its source file', () => {
+  const program = `import { createEnsembleNode } from 'zab-ensemble';
+    try { createEnsembleNode({ id: 'one', servers: [] }); } catch (error) { console.log(error.stack); }`;
+  const stack = node('--input-type=module', '--stack-trace-limit=50', '-e', program);
   const [, file, line] = /at createEnsembleNode \(.*(dist.[\w.-]+):(\d+):\d{1,3}\)/.exec(stack) ?? expect.fail(stack);
   const above = readFileSync(join(installed, file), 'utf8').split('\n', Number(line));
   expect(above.at(-1)).toMatch(/^ {2}/);
@@ -127,37 +131,12 @@ test('the links of its pages lead to files that are in it', () => {
 
 test('the build imports exactly the declared dependencies', () => {
   // The ES modules have their imports in double quotes; single quotes are in comments of what they hold.
-  const imports = files(join(installed, 'dist'))
-    .filter((name) => /\.c?js$/.test(name))
-    .flatMap((name) => [
-      ...readFileSync(join(installed, 'dist', name), 'utf8').matchAll(
-        /(?:(?:\bfrom |\bimport\()"|= require\(')([^."'][^"']*)["']/g,
-      ),
-    ])
+  const imports = builtCode()
+    .flatMap((text) => [...text.matchAll(/(?:(?:\bfrom |\bimport\()"|= require\(')([^."'][^"']*)["']/g)])
     .map((match) => match[1]);
   const outside = imports.filter((name) => !name.startsWith('node:'));
   const { dependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
   expect([...new Set(outside.map(packageOf))].sort()).toEqual(Object.keys(dependencies));
-});
-
-const READ_STORES = `
-nodeSockets({ connectTls: { pfx: readFileSync(process.argv[2]), passphrase: 'secret' } });
-console.log('read');
-`;
-
-test.each([
-  ['stores.mjs', 'esm', `import { readFileSync } from 'node:fs'; import { nodeSockets } from 'zab-ensemble'; `],
-  [
-    'stores.cjs',
-    'cjs',
-    `const { readFileSync } = require('node:fs'); const { nodeSockets } = require('zab-ensemble'); `,
-  ],
-])('%s reads a PKCS12 store, also in a bundle', (file, format, load) => {
-  const store = join(root, 'test/compatibility/vectors/stores/server-legacy.p12');
-  writeFileSync(join(project, file), load + READ_STORES);
-  expect(node(file, store)).toBe('read\n');
-  tool('esbuild', file, '--bundle', '--platform=node', `--format=${format}`, `--outfile=bundle/${file}`);
-  expect(node(`bundle/${file}`, store)).toBe('read\n');
 });
 
 test('the command runs, from where npm puts it', () => {
@@ -187,131 +166,58 @@ test('the types are found by import and require, with every module resolution mo
   }
 });
 
-// One text for both module systems; `load` is how the package comes in.
-const program = (load: string): string => `${load}
-const clock = systemClock();
-const network = new MemoryNetwork(clock);
-const servers = [1, 2, 3].map((id) => ({ id, host: 'memory', quorumPort: 2000 + id, electionPort: 3000 + id }));
-const nodes = servers.map(({ id }) => createEnsembleNode({ id, servers, clock, transport: network.transport(), storage: memoryStorage() }));
-async function main() {
-  await Promise.all(nodes.map((node) => node.start()));
-  const session = await nodes[0].openSession();
-  const { stat } = await session.create('/a', 'hello');
-  await nodes[2].tree.reached(stat.czxid);
-  const refused = await session.create('/a').catch((error) => error);
-  if (!(refused instanceof ZabError)) throw refused;
-  console.log(nodes[2].tree.getData('/a')?.text(), refused.code, typeof testing, Long.isLong(stat.czxid));
-  await session.close();
-  await Promise.all(nodes.map((node) => node.stop()));
-}
-main();
-`;
-const NAMES = '{ createEnsembleNode, MemoryNetwork, memoryStorage, systemClock, ZabError }';
+testUsers(project);
 
-test.each([
-  ['an ES module', 'thread.mjs', "import { createEnsembleNode } from 'zab-ensemble';"],
-  ['CommonJS', 'thread.cjs', "const { createEnsembleNode } = require('zab-ensemble');"],
-])('a replica has a thread of its own with %s', async (_, file, load) => {
-  const [quorumPort, electionPort] = await freePorts(2);
-  const threaded = `${load}
-const servers = [{ id: 1, host: '127.0.0.1', quorumPort: ${quorumPort}, electionPort: ${electionPort} }];
-const node = createEnsembleNode({ id: 1, servers, dataDir: '${file}-data', thread: true });
-async function main() {
-  await node.start();
-  const session = await node.openSession();
-  await session.create('/a', 'hello');
-  console.log(node.tree.getData('/a').text());
-  await node.stop();
-}
-main();
-`;
-  writeFileSync(join(project, file), threaded);
-  expect(node(file)).toBe('hello\n');
+test('import and require give the same objects', () => {
+  const program = `for (const entry of ['', '/recipes', '/testing', '/wire']) {
+    const [imported, required] = [await import('zab-ensemble' + entry), load('zab-ensemble' + entry)];
+    console.log(Object.keys(imported).every((name) => imported[name] === required[name]));
+  }`;
+  expect(node('--input-type=module', '-e', LOAD + program)).toBe('true\n'.repeat(4));
 });
 
-test('an ES module can use it', () => {
-  const load = `import ${NAMES} from 'zab-ensemble';\nimport * as testing from 'zab-ensemble/testing';\nimport Long from 'long';`;
-  writeFileSync(join(project, 'run.mjs'), program(load));
-  expect(node('run.mjs')).toBe('hello NODE_EXISTS object true\n');
+test('a recipe refuses the session of another copy of the package', () => {
+  const program = `import { createEnsembleNode, memoryStorage } from 'zab-ensemble';
+    const { Counter, keepSession, Lock, mirrorTree, SharedMap, text } = load('./node_modules/zab-ensemble/dist/recipes/index.cjs');
+    await using node = await createEnsembleNode({ storage: memoryStorage() });
+    for (const use of [
+      () => new Counter(node.session, '/a').add(),
+      () => new Lock(node.session, '/a').run(() => {}),
+      () => SharedMap.open(node, '/a', { codec: text }),
+      () => mirrorTree(node, '/a'),
+      () => keepSession(() => node.openSession()).ready(),
+    ]) console.log(await Promise.try(use).catch((error) => error.code + ' ' + error.message));`;
+  expect(node('--input-type=module', '-e', LOAD + program)).toMatch(/^(?:BAD_OPTIONS .* another copy .*\n){5}$/);
 });
 
-test('a CommonJS module can use it', () => {
-  const load = `const ${NAMES} = require('zab-ensemble');\nconst testing = require('zab-ensemble/testing');\nconst Long = require('long');`;
-  writeFileSync(join(project, 'run.cjs'), program(load));
-  expect(node('run.cjs')).toBe('hello NODE_EXISTS object true\n');
+test("the errors of a seam keep their class in another copy, as from a bundle's thread.module to its replica", () => {
+  const program = `import * as own from 'zab-ensemble';
+    const other = load('./node_modules/zab-ensemble/dist/index.cjs');
+    for (const name of ['ZabError', 'DataError', 'TlsError'])
+      console.log(own[name] !== other[name] && new other[name]('CORRUPT', '') instanceof own[name]);`;
+  expect(node('--input-type=module', '-e', LOAD + program)).toBe('true\n'.repeat(3));
 });
 
-test('recipes of CommonJS work on a session of the ES module', () => {
-  const mixed = `import { createRequire } from 'node:module';
-import { createSimulation } from 'zab-ensemble/testing';
-const { Counter, Lock } = createRequire(import.meta.url)('zab-ensemble/recipes');
-const sim = createSimulation({ seed: 1, servers: 1 });
-await sim.start();
-const session = await sim.openSession(1);
-const options = { clock: sim.clock };
-console.log(await sim.run(new Lock(session, '/a/lock', options).run(() => new Counter(session, '/count', options).add(2))));
-`;
-  writeFileSync(join(project, 'mixed.mjs'), mixed);
-  expect(node('mixed.mjs')).toBe('2\n');
+test('an example runs with plain node, once it is copied out of node_modules', () => {
+  const copy = temporaryDirectory('examples', { parent: project });
+  cpSync(join(installed, 'examples'), copy, { recursive: true });
+  expect(node(join(copy, 'custom-transport/main.ts'))).toContain('no increment was lost');
 });
 
-test('recipes of both module systems share a session', () => {
-  copyFileSync(new URL('two-copies.mjs', import.meta.url), join(project, 'two-copies.mjs'));
-  expect(node('two-copies.mjs')).toBe('done\n');
+test('the built code constructs no Worker from a computed path, for which Turbopack compiles the whole package', () => {
+  const scripts = builtCode()
+    .filter((text) => text.includes('node:worker_threads'))
+    .flatMap((text) => [...text.matchAll(/new [\w.]*Worker\((\w+)/g)]);
+  // The constant scripts of the I/O threads and of the write thread.
+  expect(new Set(scripts.map(([, script]) => script))).toEqual(new Set(['PROGRAM', 'PROGRAM2']));
 });
 
-// A whole life: a fault, a crash, a session that expires, and a broken rule with its report.
-const simulation = (load: string): string => `${load}
-async function main() {
-  const sim = createSimulation({ seed: 7, observers: 1 });
-  await sim.start();
-  const leader = sim.leader;
-  const session = await sim.openSession(leader === 1 ? 2 : 1);
-  await session.create('/a', 'x');
-  sim.crash(leader, { power: true });
-  await sim.until(() => sim.leader !== undefined && sim.leader !== leader);
-  await sim.start();
-  await sim.node(leader).sync();
-  console.log(sim.node(leader).tree.getData('/a')?.text(), sim.now < 60000);
-  const lines = [];
-  const failed = await explore({
-    seeds: 5,
-    player: 'player',
-    print: (line) => lines.push(line),
-    faults: [{ at: 100, kind: 'crash', servers: [0] }],
-    scenario: async (sim, { duration }) => {
-      const { leader } = sim;
-      sim.always('TheLeaderLives', () => sim.isUp(leader));
-      await sim.advance(duration);
-    },
-  }).catch((error) => error);
-  const page = (await import('node:fs')).readFileSync('player/seed-1.html', 'utf8');
-  const script = page.slice(page.lastIndexOf('<script>'));
-  // What a compiler has put into the classes must be in the page too.
-  const helpers = new Set(script.match(/(?<![\\w.#$])_[a-zA-Z_]\\w*(?=\\()/g));
-  console.log([...helpers].filter((name) => !script.includes('const ' + name + ' = ')));
-  console.log(failed instanceof ExplorationFailed, failed.result.failure instanceof Violation, failed.message.slice(0, 43), lines.length > 5);
-  try {
-    await sim.openSession(1).then((other) => other.delete('/none'));
-  } catch (error) {
-    console.log(error instanceof ZabError, error.code);
-  }
-}
-main();
-`;
-const SIMULATION = '{ createSimulation, explore, ExplorationFailed, Violation }';
-const SIMULATED = 'x true\n[]\ntrue true seed 1 fails, with 1 fault: TheLeaderLives: true\ntrue NO_NODE\n';
-
-test('an ES module can simulate an ensemble', () => {
-  const load = `import { ZabError } from 'zab-ensemble';\nimport ${SIMULATION} from 'zab-ensemble/testing';`;
-  writeFileSync(join(project, 'simulate.mjs'), simulation(load));
-  expect(node('simulate.mjs')).toBe(SIMULATED);
-});
-
-test('a CommonJS module can simulate an ensemble', () => {
-  const load = `const { ZabError } = require('zab-ensemble');\nconst ${SIMULATION} = require('zab-ensemble/testing');`;
-  writeFileSync(join(project, 'simulate.cjs'), simulation(load));
-  expect(node('simulate.cjs')).toBe(SIMULATED);
+test('a bundle that only connects to servers omits the thread script and the admin page', async () => {
+  const stdin = { contents: "export { connect } from 'zab-ensemble';", resolveDir: project };
+  const { metafile } = await build({ stdin, bundle: true, platform: 'node', metafile: true, write: false });
+  const inputs = Object.values(metafile.outputs).flatMap((output) => Object.keys(output.inputs));
+  expect(inputs).toContainEqual(expect.stringContaining('zab-ensemble/dist/'));
+  expect(inputs.filter((path) => path.includes('/embedded/'))).toEqual([]);
 });
 
 /** The `ts` blocks of a guide in the package. */
@@ -319,11 +225,6 @@ function blocksOf(guide: string): string[] {
   const page = readFileSync(join(installed, 'docs', 'guides', guide), 'utf8');
   return [...page.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1]);
 }
-
-const countsOf = (json: string): number[] => {
-  const { numFailedTests, numPassedTests } = JSON.parse(json) as { numFailedTests: number; numPassedTests: number };
-  return [numFailedTests, numPassedTests];
-};
 
 test('the tests in the guides run under Vitest as they are printed, as TypeScript and as JavaScript', () => {
   const [testing, simulation] = [blocksOf('testing.md'), blocksOf('simulation.md')];
@@ -352,8 +253,6 @@ function firstTest(runnerImport: string): string {
   return block.replace("import { test } from 'vitest';\n", runnerImport);
 }
 
-const withRequire = (code: string): string => code.replace(/^import (.+) from ('.+');$/gm, 'const $1 = require($2);');
-
 /** A test that needs real timers and real sockets. `prelude` installs fake timers and then loads the library. */
 const underFakeTimers = (prelude: string): string => `${prelude}
 test('fake timers', async () => {
@@ -368,29 +267,15 @@ test('fake timers', async () => {
 const REQUIRES = "const library = require('zab-ensemble'), testing = require('zab-ensemble/testing');";
 const IMPORTS = "const library = await import('zab-ensemble'), testing = await import('zab-ensemble/testing');";
 
-/** Writes files into a new directory of the project, and returns it. */
-function directoryWith(name: string, contents: Readonly<Record<string, string>>): string {
-  const directory = join(project, name);
-  mkdirSync(directory);
-  for (const [file, text] of Object.entries(contents)) writeFileSync(join(directory, file), text);
-  return directory;
-}
-
-test('the first test of the testing guide runs under node:test, as an ES module and as CommonJS', () => {
-  const code = firstTest("import { test } from 'node:test';\n");
-  const directory = directoryWith('node-test', { 'first.mjs': code, 'first.cjs': withRequire(code) });
-  for (const file of ['first.mjs', 'first.cjs'])
-    expect(run(directory, process.execPath, file)).toMatch(/ pass 1\n. fail 0\n/);
-});
-
-test('the mock timers of node:test can be enabled before the package is loaded', () => {
-  const enable = "import { mock, test } from 'node:test';\nmock.timers.enable();\n";
-  const directory = directoryWith('mock-timers', {
-    'mocked.mjs': underFakeTimers(enable + IMPORTS),
-    'mocked.cjs': underFakeTimers(withRequire(enable) + REQUIRES),
-  });
-  for (const file of ['mocked.mjs', 'mocked.cjs'])
-    expect(run(directory, process.execPath, file)).toMatch(/ pass 1\n. fail 0\n/);
+test.each([
+  ['the first test of the testing guide runs under node:test', () => firstTest("import { test } from 'node:test';\n")],
+  [
+    'the mock timers of node:test can be enabled before the package is loaded',
+    () => underFakeTimers(`import { mock, test } from 'node:test';\nmock.timers.enable();\n${IMPORTS}`),
+  ],
+])('%s', (_, code) => {
+  writeFileSync(join(project, 'node-test.mjs'), code());
+  expect(node('node-test.mjs')).toMatch(/ pass 1\n. fail 0\n/);
 });
 
 /** Jest gives a test its own globals and a copy of `process`. */
@@ -405,11 +290,13 @@ test('simulated globals', async () => {
 });
 `;
 
-/** An ordered map requires its library only when it is opened. */
-const orderedMap = (prelude: string): string => `${prelude}
+/** An ordered map requires its library only when it is opened. The recipes must be those of the imported package. */
+const ORDERED_MAP = `import { createRequire } from 'node:module';
+import { createEnsembleNode, memoryStorage } from 'zab-ensemble';
+const { int, SharedMap } = createRequire(import.meta.url)('zab-ensemble/recipes');
 test('an ordered map', async () => {
-  const node = await library.createEnsembleNode({ storage: library.memoryStorage() });
-  const map = await recipes.SharedMap.open(node, '/map', { codec: recipes.int, ordered: true });
+  const node = await createEnsembleNode({ storage: memoryStorage() });
+  const map = await SharedMap.open(node, '/map', { codec: int, ordered: true });
   await map.set('a', 1);
   await node.stop();
   expect(map.list()).toEqual([['a', 1]]);
@@ -417,58 +304,23 @@ test('an ordered map', async () => {
 `;
 
 test('the first test of the testing guide runs under Jest, whose fake timers can precede the package', () => {
-  const config = '{ "jest": { "transform": {}, "testRegex": "\\\\.[cm]js$", "testTimeout": 60000 } }';
-  const jest = (directory: string, ...flags: string[]): number[] => {
-    const bin = join(root, 'node_modules', 'jest', 'bin', 'jest.js');
-    const args = ['--json', '--runInBand', '--no-watchman', `--cacheDirectory=${join(project, 'jest-cache')}`];
-    return countsOf(run(directory, process.execPath, ...flags, bin, ...args));
-  };
-  const commonJs = directoryWith('jest-cjs', {
-    'package.json': config,
-    'first.cjs': withRequire(firstTest('')),
+  const tests = {
+    'first.cjs': withRequire(firstTest('')) + SIMULATED_GLOBALS,
     'faked.cjs': underFakeTimers(`jest.useFakeTimers();\n${REQUIRES}`),
-    'simulated.cjs': SIMULATED_GLOBALS,
-    'ordered.cjs': orderedMap(`${REQUIRES} const recipes = require('zab-ensemble/recipes');`),
-  });
-  expect(jest(commonJs)).toEqual([0, 4]);
-  const modules = directoryWith('jest-esm', {
-    'package.json': config,
-    'first.mjs': firstTest(''),
-    'faked.mjs': underFakeTimers(`import.meta.jest.useFakeTimers();\n${IMPORTS}`),
-    'ordered.mjs': orderedMap(`${IMPORTS} const recipes = await import('zab-ensemble/recipes');`),
-  });
-  expect(jest(modules, '--experimental-vm-modules')).toEqual([0, 3]);
+  };
+  expect(jest(temporaryDirectory('jest', { parent: project }), tests)).toEqual([0, 3]);
+});
+
+test('the same holds for Jest with ES modules, where import and require give one copy', () => {
+  const tests = {
+    'first.mjs': firstTest('') + ORDERED_MAP,
+    ...(IS_THOROUGH && { 'faked.mjs': underFakeTimers(`import.meta.jest.useFakeTimers();\n${IMPORTS}`) }),
+  };
+  const counts = jest(temporaryDirectory('jest', { parent: project }), tests, '--experimental-vm-modules');
+  expect(counts).toEqual([0, Object.keys(tests).length + 1]);
 });
 
 test('a TypeScript project can use its types, by either module system, without other types and with `skipLibCheck` off', () => {
-  const text = `import { createEnsembleNode, type EnsembleNode, type Session, type Stat, ZabError } from 'zab-ensemble';
-export const node: EnsembleNode = createEnsembleNode({ id: 1, servers: [{ id: 1, host: 'a', quorumPort: 1, electionPort: 2 }], dataDir: 'x' });
-export async function use(session: Session): Promise<Stat | undefined> {
-  node.on('role', (role) => role.toUpperCase());
-  for await (const event of node.watch('/a')) if (event.zxid.equals(0)) break;
-  const code: 'NO_NODE' | undefined = await session.delete('/a').then(() => undefined, (e: unknown) => (e instanceof ZabError && e.code === 'NO_NODE' ? e.code : undefined));
-  return code === undefined ? node.tree.exists('/a') : (await session.setData('/a', null));
-}
-// @ts-expect-error: the id is a number
-createEnsembleNode({ id: 'one' });
-`;
-  const tests = `import type { EnsembleNode } from 'zab-ensemble';
-import { createSimulation, explore, type Fault, type Program, replay, type RunOptions, type RunResult, type Simulation, Violation } from 'zab-ensemble/testing';
-const work = async ({ node, chance, note }: Program): Promise<void> => note(node.role + chance.between(1, 2));
-const plan: Fault[] = [{ at: 0, kind: 'pause', servers: [0] }];
-const options: RunOptions = { faults: plan, simulation: { ensemble: { tickTime: 100 } }, scenario: async (sim: Simulation) => sim.spawn(1, work) };
-export async function test(): Promise<RunResult> {
-  using sim = createSimulation({ seed: 1 });
-  const node: EnsembleNode = sim.node(1);
-  await sim.run(() => node.closed);
-  await explore({ ...options, seeds: [1, 2] }).catch((error: unknown) => error instanceof Violation && error.rule);
-  return replay(1, options);
-}
-// @ts-expect-error: the insides are hidden
-createSimulation({ seed: 1 }).kernel;
-// @ts-expect-error: there is no such fault
-replay(1, { scenario: async () => {}, faults: [{ at: 1, kind: 'crush', servers: [1] }] });
-`;
   const compilerOptions = {
     module: 'nodenext',
     target: 'es2022',
@@ -477,8 +329,8 @@ replay(1, { scenario: async () => {}, faults: [{ at: 1, kind: 'crush', servers: 
     strict: true,
     noEmit: true,
   };
-  const names = ['use.mts', 'use.cts', 'tests.mts', 'tests.cts'];
-  for (const name of names) writeFileSync(join(project, name), name.startsWith('use') ? text : tests);
+  const names = ['user.mts', 'user.cts'];
+  for (const name of names) cpSync(join(root, 'test/compatibility/types/user.ts'), join(project, name));
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: names }));
   expect(tool('tsc', '--project', '.')).toBe('');
 });

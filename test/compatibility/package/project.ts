@@ -43,6 +43,28 @@ export async function runFirstExample(folder: string, installed: string): Promis
   return run(folder, process.execPath, 'example.js');
 }
 
+export const withRequire = (code: string): string =>
+  code.replace(/^import (.+) from ('.+');$/gm, 'const $1 = require($2);');
+
+/** The numbers of failed and passed tests in a report of Jest or Vitest. */
+export function countsOf(json: string): number[] {
+  const { numFailedTests, numPassedTests } = JSON.parse(json);
+  return [numFailedTests, numPassedTests];
+}
+
+/** Writes test files, by their names, to an empty directory, and runs them under Jest with these flags of Node.js. */
+export function jest(directory: string, tests: Readonly<Record<string, string>>, ...flags: string[]): number[] {
+  for (const [name, text] of Object.entries(tests)) writeFileSync(join(directory, name), text);
+  const config = {
+    transform: {},
+    testRegex: '\\.[cm]js$',
+    testTimeout: 300_000,
+    cacheDirectory: join(directory, 'cache'),
+  };
+  const args = ['--json', '--runInBand', '--no-watchman', `--config=${JSON.stringify(config)}`];
+  return countsOf(run(directory, process.execPath, ...flags, join(root, 'node_modules/jest/bin/jest.js'), ...args));
+}
+
 /** The packages that npm installs with this one. */
 export function runtimePackages(): string[] {
   const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));

@@ -2,7 +2,6 @@ import type Long from 'long';
 import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
 import { idPrefixOf } from '../../../base/model/recipe-names.ts';
-import { acrossCopies } from '../../../base/util/across-copies.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { until } from '../../../io/async/waits.ts';
 import { cleanUpInBackground } from '../background-cleanup.ts';
@@ -19,7 +18,7 @@ export interface OwnZnode {
 }
 
 /** The number of names that this process has generated for each session. */
-const names = acrossCopies('name-counts', () => new WeakMap<Session, number>());
+const names = new WeakMap<Session, number>();
 
 /** A unique name, built from the session id, the time and a counter. */
 export function uniqueId(session: Session, wallTime: number): string {

@@ -6,11 +6,11 @@ import { explore } from 'zab-ensemble/testing';
 import { octetsFromText } from 'zab-ensemble/wire';
 
 /*
- * An application that uses every entry point and every file that the library loads on demand. It prints what it
- * observed as JSON. Its argument is a JSON object with four free `ports` and the directory of the test's key `stores`.
+ * An application that uses every entry point and every file that the library loads on demand. It writes what it
+ * observed to report.json. input.json has four free `ports` and the path of a key `store`.
  */
 
-const { ports, stores } = JSON.parse(process.argv[2]);
+const { ports, store } = JSON.parse(readFileSync('input.json', 'utf8'));
 const [quorumPort, electionPort, adminPort, securePort] = ports;
 const host = '127.0.0.1';
 const base = { id: 1, servers: [{ id: 1, host, quorumPort, electionPort }] };
@@ -26,7 +26,7 @@ async function withNode(options, use) {
 }
 
 function serve(thread) {
-  const clientTls = { pfx: readFileSync(`${stores}/server.p12`), passphrase: 'secret', clientAuth: 'none' };
+  const clientTls = { pfx: readFileSync(store), passphrase: 'secret', clientAuth: 'none' };
   const options = {
     dataDir: 'data',
     thread,
@@ -59,7 +59,9 @@ const callProcedure = (module) =>
 async function main() {
   const scenario = () => Promise.reject(new Error('for the player'));
   const failing = { simulation: { servers: 1 }, duration: 10, faults: [], scenario };
-  await explore({ ...failing, seeds: 1, stopAtFirst: false, player: 'player', print: () => {} });
+  const exploration = await explore({ ...failing, seeds: 1, player: 'player', print: () => {} }).catch(
+    (error) => error,
+  );
   const player = readFileSync('player/seed-1.html', 'utf8');
   writeFileSync('procedures.mjs', 'export const procedures = { answer: () => ({ result: 42 }) };');
   const report = {
@@ -67,10 +69,11 @@ async function main() {
     inThread: await serve(true),
     procedure: await callProcedure('procedures.mjs'),
     missingModule: await callProcedure('missing.mjs').catch(({ code, message, stack }) => ({ code, message, stack })),
+    exploration: exploration.message,
     playerScript: player.slice(player.lastIndexOf('<script>')),
     octets: octetsFromText('é'),
   };
-  console.log(JSON.stringify(report));
+  writeFileSync('report.json', JSON.stringify(report));
 }
 
 main();
