@@ -8,7 +8,7 @@ import { contextOptions, ReloadableTls } from './context.ts';
 import { certificateFault, DISCONNECTED, handshakeFault, NO_CLIENT_CERTIFICATE } from './faults.ts';
 import { rawSocketOf } from './raw-socket.ts';
 import type { SecretKey } from './secret-key.ts';
-import { asksForSecret, IS_RELAYED, SecretServer } from './secret-server.ts';
+import { asksForSecret, SecretServer } from './secret-server.ts';
 import type { Trust } from './trust.ts';
 
 /** The handshake timeout, in ms. */
@@ -142,11 +142,9 @@ export class Handshakes {
       if (secrets !== undefined) secrets.begin(socket, hello);
       else this.#server?.get(acceptor.refused).emit('connection', socket);
     };
-    if (secrets === undefined || !IS_RELAYED) {
-      // A peer that has half-closed cannot finish the handshake. The TLS socket inherits this setting.
-      socket.allowHalfOpen = false;
-      socket.on('end', () => this.#inProgress.has(socket) && this.#refuse(socket, DISCONNECTED));
-    }
+    // A peer that has half-closed cannot finish the handshake. The TLS socket inherits this setting.
+    socket.allowHalfOpen = false;
+    socket.on('end', () => this.#inProgress.has(socket) && this.#refuse(socket, DISCONNECTED));
     destroyNextTurn(socket);
     this.#awaitingServer.push({ socket, start });
     if (this.#awaitingServer.length === 1) setImmediate(this.#startNext);

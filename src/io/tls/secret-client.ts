@@ -1,8 +1,8 @@
 import type { Socket, TcpNetConnectOpts } from 'node:net';
-import { connect, createSecureContext, type SecureContextOptions } from 'node:tls';
+import { type ConnectionOptions, connect, createSecureContext } from 'node:tls';
 import { type ConnectionFault, clientFault, type SystemError } from './faults.ts';
 import type { SecretKey } from './secret-key.ts';
-import { IS_BUN, peerKeyOf, secretOptions } from './secret-pinning.ts';
+import { peerKeyOf, secretOptions } from './secret-pinning.ts';
 
 /** Why a completed handshake is refused, by the key of the server. */
 const REFUSALS = {
@@ -19,13 +19,12 @@ class Refusal extends Error {
 /** TLS with the key of a secret, for outgoing connections. */
 export class SecretClient {
   readonly #key: SecretKey;
-  readonly #context: SecureContextOptions;
+  readonly #context: ConnectionOptions;
 
   constructor(key: SecretKey) {
     const options = secretOptions(key);
     this.#key = key;
-    // Bun sends no server name with a prepared context.
-    this.#context = IS_BUN ? options : { ...options, ...{ secureContext: createSecureContext(options) } };
+    this.#context = { ...options, secureContext: createSecureContext(options) };
   }
 
   /** The socket is destroyed at `secureConnect` unless the server has the key. Nothing may be written before that. */

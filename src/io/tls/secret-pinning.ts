@@ -2,7 +2,7 @@ import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import { derAt } from '../../base/util/der.ts';
 import { NAME_SUFFIX, type SecretKey } from './secret-key.ts';
 
-export const IS_BUN = process.versions.bun !== undefined;
+const IS_BUN = process.versions.bun !== undefined;
 
 /**
  * The TLS options of both sides. Every handshake of TLS 1.3 without resumption has forward secrecy. The key is pinned,
@@ -24,8 +24,6 @@ export function peerKeyOf(socket: TLSSocket, { signed }: SecretKey): 'same' | 'o
   // Bun also announces a handshake that has failed, and only this field tells the difference.
   if (IS_BUN && (socket as { _secureEstablished?: boolean })._secureEstablished !== true) return 'none';
   try {
-    // Bun 1.3 ignores `minVersion`.
-    if (socket.getProtocol() !== 'TLSv1.3') return 'none';
     const theirs = Buffer.from(derAt(socket.getPeerCertificate().raw, 0, 0).bytes);
     if (theirs.equals(signed)) return 'same';
     return theirs.includes(NAME_SUFFIX) ? 'other' : 'none';

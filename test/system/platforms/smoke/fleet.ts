@@ -19,6 +19,8 @@ import type { Runtime } from './runtimes.ts';
 const HOST = '127.0.0.1';
 const NAME = 'smoke';
 const SCOPE = `fleet ${NAME}`;
+/** The metrics port of an instance follows its three other ports. */
+const METRICS = 3;
 const SECRET = randomBytes(32).toString('hex');
 
 /** Whether a discovery port responds to the first message of an instance. */
@@ -81,10 +83,16 @@ async function refusesServer(port: number): Promise<void> {
   }
 }
 
+async function servesMetrics(port: number): Promise<void> {
+  const text = await (await fetch(`http://${HOST}:${port}/metrics`, { headers: { connection: 'close' } })).text();
+  for (const name of ['znode_count', 'memory_budget_bytes', 'process_resident_memory_bytes', 'fsynctime_count'])
+    assert.match(text, new RegExp(`^${name}\\b.* [1-9]`, 'm'));
+}
+
 /** The instances take the runtimes in turn. `program` is instance-program.ts in a project that has the package. */
 export async function checkFleet(runtimes: readonly Runtime[], program: string): Promise<void> {
   const root = temporaryDirectory('fleet', { parent: join(program, '..') });
-  const ports = await freePortRanges(5, 3);
+  const ports = await freePortRanges(5, 4);
   const discover = ports.slice(0, 3).map((port) => `${HOST}:${port}`);
   const all: InstanceProcess[] = [];
   const start = (options: object = {}): InstanceProcess => {
@@ -94,6 +102,7 @@ export async function checkFleet(runtimes: readonly Runtime[], program: string):
       port: ports[i],
       dataDir: join(root, `${i}`),
       thread: i === 1,
+      prometheus: { host: HOST, port: ports[i] + METRICS },
       commitLogCount: 1,
       snapCount: 20,
     };
@@ -111,6 +120,7 @@ export async function checkFleet(runtimes: readonly Runtime[], program: string):
     const instances = [start(), start(), start()];
     await healthy(instances);
     await write(instances);
+    for (const port of ports.slice(0, instances.length)) await servesMetrics(port + METRICS);
 
     const [late, stranger] = [start(), start({ secret: 'another secret' })];
     instances.push(late);

@@ -26,7 +26,7 @@ async function install(name: string, version: string, prefix: string): Promise<s
   return join(prefix, 'node_modules', '.bin', name);
 }
 
-/** `given` is the path of a program, or a release such as `bun@1.3.11`, which is installed below `folder`. */
+/** `given` is the path of a program, or a release such as `bun@1.5`, which is installed below `folder`. */
 export async function provideRuntime(given: string, folder: string): Promise<Runtime> {
   const [, name, wanted] = /^(node|bun|deno)@([\d.]+)$/.exec(given) ?? [];
   const program = name === undefined ? resolve(given) : await install(name, wanted, join(folder, name + wanted));
