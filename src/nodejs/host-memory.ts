@@ -1,4 +1,3 @@
-import { getOrAdd } from '../base/util/get-or-add.ts';
 import type { HostMemory, MemoryReading, MemoryUser } from '../base/util/memory-account.ts';
 import { LEVELS } from '../base/util/memory-levels.ts';
 import { traffic } from '../base/util/traffic.ts';
@@ -162,5 +161,5 @@ const samplers = new Map<number, ProcessMemory>();
 /** The sampler that all nodes and clients of this thread share. It is replaced only if the container has been resized. */
 export function hostMemory(): ProcessMemory {
   const limit = memoryLimit();
-  return getOrAdd(samplers, limit, () => new ProcessMemory(limit));
+  return samplers.getOrInsertComputed(limit, () => new ProcessMemory(limit));
 }

@@ -1,5 +1,4 @@
 import type Long from 'long';
-import { getOrAdd } from '../base/util/get-or-add.ts';
 import { LongMap } from '../base/util/long-map.ts';
 import { SteadySet } from '../base/util/steady-map.ts';
 import { longAt, OWNER, OwnerKind, ownerKind } from './store/row.ts';
@@ -43,7 +42,8 @@ export class Owners {
     const kind = ownerKind(words[OWNER], words[OWNER + 1]);
     if (kind !== OwnerKind.session) return this.#disposableOf(kind)?.add(slot);
     const session = longAt(words, OWNER);
-    getOrAdd(this.#ephemerals, session, () => new SteadySet()).add(slot);
+    if (!this.#ephemerals.has(session)) this.#ephemerals.set(session, new SteadySet());
+    this.#ephemerals.get(session)!.add(slot);
   }
 
   remove(table: ZnodeTable, slot: number): void {

@@ -1,7 +1,6 @@
 import type Long from 'long';
 import { compareZxid } from '../base/model/zxid.ts';
 import { Fifo } from '../base/util/fifo.ts';
-import { getOrAdd } from '../base/util/get-or-add.ts';
 import { QUOTA_ROOT, type QuotaUse } from './quota.ts';
 import type { ZnodeTree } from './tree.ts';
 
@@ -87,7 +86,7 @@ export class ProposedUsage {
   #sum({ path, bytes, count }: UsageDelta, sign: 1 | -1): void {
     const on = this.#tree.quotas.covering(path);
     if (on === null) return;
-    const sum = getOrAdd(this.#sums, on, () => ({ bytes: 0, count: 0 }));
+    const sum = this.#sums.getOrInsertComputed(on, () => ({ bytes: 0, count: 0 }));
     sum.bytes += sign * bytes;
     sum.count += sign * count;
   }

@@ -1,7 +1,6 @@
 import type Long from 'long';
 import { EventType, type EventTypeCode } from '../base/model/codes.ts';
 import { compareZxid } from '../base/model/zxid.ts';
-import { getOrAdd } from '../base/util/get-or-add.ts';
 import { SteadyMap, SteadySet } from '../base/util/steady-map.ts';
 import { outer } from './paths.ts';
 import type { ZnodeTree } from './tree.ts';
@@ -124,8 +123,8 @@ export class WatchTable<W extends object> {
 
   #add(path: string, watcher: W, mode: number): void {
     const key = outer(path);
-    const watchers = getOrAdd(this.#byPath, key, () => new PathWatchers());
-    const paths = getOrAdd(this.#byWatcher, watcher, () => new SteadySet());
+    const watchers = this.#byPath.getOrInsertComputed(key, () => new PathWatchers());
+    const paths = this.#byWatcher.getOrInsertComputed(watcher, () => new SteadySet());
     paths.add(key);
     this.#setModes(key, watchers, watcher, watchers.modesOf(watcher) | mode);
   }

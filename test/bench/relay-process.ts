@@ -2,7 +2,6 @@ import { constants, openSync, rmSync, write, writeSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { answerCalls } from '../../examples/support/processes.ts';
-import { getOrAdd } from '../../src/base/util/get-or-add.ts';
 import { spread } from './stats.ts';
 
 /*
@@ -132,7 +131,7 @@ const clients = new Map<number, Client>();
 
 /** One write after the other at the server with that port. Resolves with the median of their times, ms. */
 async function measure({ port, count }: { port: number; count: number }): Promise<number> {
-  const client = getOrAdd(clients, port, () => new Client(port));
+  const client = clients.getOrInsertComputed(port, () => new Client(port));
   const times: number[] = [];
   while (times.length < count) {
     const from = performance.now();

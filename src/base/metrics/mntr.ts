@@ -1,4 +1,3 @@
-import { getOrAdd } from '../util/get-or-add.ts';
 import type { Family, Labels } from './families.ts';
 import { Distribution, type Summary } from './instruments.ts';
 
@@ -26,7 +25,7 @@ function byFullName<T>(name: string, values: readonly (readonly [Labels, T])[]):
   const groups = new Map<string, T[]>();
   for (const [{ key }, value] of values) {
     const fullName = key === undefined ? name : `${key.replace(/\W/g, '_')}_${name}`;
-    getOrAdd(groups, fullName, () => []).push(value);
+    groups.getOrInsertComputed(fullName, () => []).push(value);
   }
   return groups;
 }

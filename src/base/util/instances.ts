@@ -1,5 +1,4 @@
 import { orUndefined } from './exceptions.ts';
-import { getOrAdd } from './get-or-add.ts';
 
 /* What an instance of a class holds besides its enumerable fields. */
 
@@ -16,7 +15,7 @@ const classes = new WeakMap<object, ClassTraits>();
 function traitsOf(prototype: object | null): ClassTraits {
   // The second test also finds the `Object.prototype` of another realm.
   if (prototype === null || Object.getPrototypeOf(prototype) === null) return { getters: [], hasPrivateFields: false };
-  return getOrAdd(classes, prototype, () => {
+  return classes.getOrInsertComputed(prototype, () => {
     const inherited = traitsOf(Object.getPrototypeOf(prototype));
     const members = Object.entries(Object.getOwnPropertyDescriptors(prototype));
     const source = orUndefined(() => Function.prototype.toString.call(prototype.constructor)) ?? '';

@@ -1,5 +1,4 @@
 import type Long from 'long';
-import { getOrAdd } from './get-or-add.ts';
 import { SteadyMap } from './steady-map.ts';
 
 /**
@@ -35,7 +34,7 @@ export class LongMap<V extends NonNullable<unknown>> {
   }
 
   set(key: Long, value: V): void {
-    const byLow = getOrAdd(this.#byHigh, key.high, () => new SteadyMap());
+    const byLow = this.#byHigh.getOrInsertComputed(key.high, () => new SteadyMap());
     if (key.high === this.#high) this.#byLow = byLow;
     const before = byLow.size;
     byLow.set(key.low, value);

@@ -70,6 +70,12 @@ export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
     return found instanceof Alias ? found.value : found;
   }
 
+  getOrInsertComputed(key: Key, compute: () => Value): Value {
+    let value = this.get(key);
+    if (value === undefined) this.set(key, (value = compute()));
+    return value;
+  }
+
   set(key: Key, value: Value): void {
     const map = this.#map;
     if (this.#isPlain) {

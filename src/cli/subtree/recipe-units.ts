@@ -1,5 +1,4 @@
 import { MAP_INTERNALS, QUEUE, QUEUE_MARKS } from '../../base/model/recipe-names.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { MapLayout } from '../../recipes/map/layout.ts';
 import { taggedElement } from '../../recipes/queues/ids.ts';
 import { entryOf, failuresOf, idsOf, parentsOf, tagsOf } from '../../recipes/queues/layout.ts';
@@ -81,7 +80,7 @@ export function unitsIn<Z extends Znode>(znodes: ReadonlyMap<string, Z>): Map<st
     const role = roleOf(znode);
     if (role === undefined) continue;
     const { kind, head: path, recipe } = role;
-    const unit = getOrAdd(units, path, (): Unit<Z> => {
+    const unit = units.getOrInsertComputed(path, (): Unit<Z> => {
       const head = znodes.get(path);
       return { isKey: kind === 'expiry', recipe, path, head, companions: [] };
     });

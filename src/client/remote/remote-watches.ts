@@ -2,7 +2,6 @@ import type Long from 'long';
 import type { WatchEvent, Watcher } from '../../api/watches.ts';
 import { EventType, type EventTypeCode, Op } from '../../base/model/codes.ts';
 import { compareZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { SteadyMap, SteadySet } from '../../base/util/steady-map.ts';
 import { NO_ZXID } from '../../io/wire/client-replies.ts';
 import {
@@ -149,7 +148,7 @@ export class RemoteWatches implements WatchRegistry {
 
   addPersistent(watch: PersistentWatch): void {
     const { path } = watch;
-    const watchSets = getOrAdd(this.#persistent, path, () => ({
+    const watchSets = this.#persistent.getOrInsertComputed(path, () => ({
       plain: new Set<PersistentWatch>(),
       recursive: new Set<PersistentWatch>(),
     }));

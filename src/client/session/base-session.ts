@@ -26,7 +26,6 @@ import type {
   Stat,
   SyncRequest,
 } from '../../base/model/records.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { hostProcess } from '../../base/util/host-process.ts';
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import type { MemoryAccount } from '../../base/util/memory-account.ts';
@@ -395,8 +394,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   ): Promise<T> {
     try {
       const [bytes, signal] = [sizeBound(request()), this.signalOf(options)];
-      const queue = getOrAdd(
-        (this.#lateQueues ??= new WeakMap<Works, SetQueue>()),
+      const queue = (this.#lateQueues ??= new WeakMap<Works, SetQueue>()).getOrInsertComputed(
         works,
         () => new SetQueue(this, this.settler, this.#limits, works),
       );

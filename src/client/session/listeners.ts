@@ -1,6 +1,5 @@
 import { EventEmitter } from 'eventemitter3';
 import { detached } from '../../base/util/detached.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Logger } from '../../seams/logger.ts';
 import { defaultLogger } from './logging.ts';
 
@@ -136,7 +135,7 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
     // The emitter throws its own error for this.
     if (typeof fn !== 'function') return fn;
     const listener = fn as (...args: unknown[]) => unknown;
-    const guards = getOrAdd(this.#guards, event, () => new WeakMap());
+    const guards = this.#guards.getOrInsertComputed(event, () => new WeakMap());
     const known = guards.get(listener);
     if (known !== undefined) return known as Listener<Events, Event>;
     // An error in a listener of `listenerError` must not call these listeners again.

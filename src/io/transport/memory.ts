@@ -1,5 +1,4 @@
 import { ZabError } from '../../base/model/errors.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { checkNames } from '../../base/validation/rules.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type {
@@ -141,7 +140,7 @@ class Hub implements Fabric {
 
   pair(a: number, b: number): ElectionPair {
     const key = pairKey(a, b);
-    return getOrAdd(this.pairs, key, () => new ElectionPair(this, a, b));
+    return this.pairs.getOrInsertComputed(key, () => new ElectionPair(this, a, b));
   }
 
   /** Breaks the links of a server that has closed its transport. */

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Place } from '../../server/node/guidance.ts';
 
 /** An instance, as far as its failure domains are known. */
@@ -43,7 +42,9 @@ export class Domains {
       if (place === undefined) continue;
       this.#zones.set(id, place.zone ?? '');
       if (spec === undefined) continue;
-      const [first, second] = [spec.host, getOrAdd(hostOfKernel, place.machine, () => spec.host)].map(machineOf).sort();
+      const [first, second] = [spec.host, hostOfKernel.getOrInsertComputed(place.machine, () => spec.host)]
+        .map(machineOf)
+        .sort();
       if (first !== second) merged.set(second, first);
     }
     for (const [id, host] of this.#addresses) this.#machines.set(id, machineOf(host));

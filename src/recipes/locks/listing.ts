@@ -1,5 +1,4 @@
 import type { Session } from '../../api/session.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { partitionPoint } from '../../base/util/partition-point.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
@@ -92,8 +91,7 @@ export class Listing {
   }
 
   select(suffixes: readonly string[]): Selection {
-    return getOrAdd(
-      this.#selections,
+    return this.#selections.getOrInsertComputed(
       suffixes.join('/'),
       () => new Selection(this.#entries.filter((entry) => hasSuffix(entry, suffixes))),
     );
@@ -101,7 +99,7 @@ export class Listing {
 
   /** The head of the queue, if it belongs to a recipe or layout other than the one with these markers. */
   intruder(family: readonly string[]): Promise<QueueEntry | undefined> {
-    return getOrAdd(this.#intruders, family.join('/'), async () => {
+    return this.#intruders.getOrInsertComputed(family.join('/'), async () => {
       if (this.#entries.every((entry) => hasSuffix(entry, family) || !hasSuffix(entry, ALL_SUFFIXES))) return undefined;
       for await (const [entry, stat] of childStats(
         this.#session,

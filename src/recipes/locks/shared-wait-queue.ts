@@ -1,5 +1,4 @@
 import type { Session } from '../../api/session.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { SteadyMap } from '../../base/util/steady-map.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import type { QueueEntry } from './entries.ts';
@@ -42,7 +41,7 @@ export class SharedWaitQueue {
   /** Each call must be paired with a call of `leave`. */
   static join(session: Session, parent: string): SharedWaitQueue {
     const joined = runtimeOf(session).one(JoinedQueues);
-    const queue = getOrAdd(joined.byParent, parent, () => new SharedWaitQueue(session, parent));
+    const queue = joined.byParent.getOrInsertComputed(parent, () => new SharedWaitQueue(session, parent));
     queue.#tickets++;
     joined.tickets++;
     return queue;

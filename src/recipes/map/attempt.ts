@@ -1,5 +1,4 @@
 import type { Session } from '../../api/session.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Completion } from '../queues/delivery.ts';
 import { indexPath } from '../queues/ids.ts';
@@ -76,7 +75,7 @@ export class Attempt implements Journal {
   }
 
   draftOf<T, Input>(parts: MapParts<T, Input>): Draft<T, Input> {
-    return getOrAdd(this.drafts, parts, () => new Draft<unknown, never>(parts, this)) as Draft<T, Input>;
+    return this.drafts.getOrInsertComputed(parts, () => new Draft<unknown, never>(parts, this)) as Draft<T, Input>;
   }
 
   put(queue: QueuePart, batch: Batch): void {

@@ -1,7 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { LastWrite } from '../../client/session/late-work.ts';
@@ -251,7 +250,11 @@ export class Draft<T, Input> {
       this.deletesExpired ||= isDropped;
       this.#finishKey(division, use, put);
       if (revision === undefined || (put !== null && !isRead)) continue;
-      const counter = getOrAdd(counters, layout.counterOf(key), () => ({ callers: [], isRead, isIncremented: false }));
+      const counter = counters.getOrInsertComputed(layout.counterOf(key), () => ({
+        callers: [],
+        isRead,
+        isIncremented: false,
+      }));
       counter.callers.push(...callers);
       counter.isRead ||= isRead;
       counter.isIncremented ||= put === null;

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { inner, parentOf } from '../../tree/paths.ts';
 
 /** The key of the tree's root, which has no parent. */
@@ -16,7 +15,7 @@ export class ForbiddenZnodes {
   }
 
   add(path: string): void {
-    getOrAdd(this.#byParent, keyOf(inner(path)), () => new Set()).add(inner(path));
+    this.#byParent.getOrInsertComputed(keyOf(inner(path)), () => new Set()).add(inner(path));
   }
 
   /** Returns whether the znode was forbidden. */

@@ -1,6 +1,5 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
@@ -136,7 +135,7 @@ export class Consumer {
     // The runtime has the consumers that are searching.
     const all = runtimeOf(context.session).all(Consumer);
     const key = JSON.stringify([context.parents.entries, String(this.#label)]);
-    const searcher = getOrAdd(all, key, () => this);
+    const searcher = all.getOrInsertComputed(key, () => this);
     try {
       return await searcher.#request({ context, count, attempts, syncs, rejections: this.#rejections }, signal);
     } catch (error) {

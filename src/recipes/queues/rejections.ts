@@ -1,5 +1,4 @@
 import type Long from 'long';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import type { Claim } from './claim.ts';
@@ -54,7 +53,9 @@ export class Rejections {
   /** Records that the codec has rejected an element. Returns false if its time has run out. */
   add({ entry: { name }, czxid, attempts }: Claim): boolean {
     const { source, path, codec, clock, timeout } = this.#terms;
-    const all = getOrAdd(runtimeOf(source).all(Rejected), path, () => new Rejected());
+    const all = runtimeOf(source)
+      .all(Rejected)
+      .getOrInsertComputed(path, () => new Rejected());
     let rejection = all.get(name);
     // A further attempt shows that a worker could decode it, so its time starts again.
     if (!rejection?.czxid.equals(czxid) || rejection.attempts !== attempts)

@@ -1,6 +1,5 @@
 import type Long from 'long';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { SteadyMap } from '../../base/util/steady-map.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { internalsOf } from '../../client/session/internals.ts';
@@ -94,7 +93,7 @@ export class Subqueues {
     // The numbers start again if an operator deletes `entries`.
     this.#latest = Math.max(this.#entries.size > 1 ? this.#latest : 0, entry.sequence);
     if (entry.keyPrefix === '') return;
-    const subqueue = getOrAdd(this.#subqueues, entry.keyPrefix, () => new Subqueue());
+    const subqueue = this.#subqueues.getOrInsertComputed(entry.keyPrefix, () => new Subqueue());
     subqueue.size++;
     if (entry.due > 0) subqueue.postponed++;
     // A key that is stuck must not accumulate the elements that were removed behind its head.

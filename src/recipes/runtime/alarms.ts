@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Timer } from '../../io/async/timer.ts';
 import { abortable } from '../../io/async/waits.ts';
 import { type ClockScope, oneIn } from './clock-scope.ts';
@@ -50,7 +49,7 @@ class Alarms {
   add(reads: ReadingRule | undefined, ring: () => void): () => void {
     if (this.#groups.size === 0) this.#timer.set(TICK, this.#tick);
     const alarm: Alarm = { steps: this.#time.countSteps(), ring };
-    const group = getOrAdd(this.#groups, reads, () => new Set()).add(alarm);
+    const group = this.#groups.getOrInsertComputed(reads, () => new Set()).add(alarm);
     return () => {
       if (group.delete(alarm) && group.size === 0) this.#groups.delete(reads);
       if (this.#groups.size === 0) this.#timer.clear();

@@ -1,5 +1,4 @@
 import { Fifo } from '../../base/util/fifo.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Wait } from '../../client/kept/wait.ts';
 import { until } from '../../io/async/waits.ts';
 import { runtimeOf } from './runtime.ts';
@@ -32,7 +31,7 @@ interface Waiter {
 /** Runs `work` at once, unless the calls of `source` with this key are overloaded. */
 export async function admitted<T>(source: object, key: string, wait: Wait, work: () => Promise<T>): Promise<T> {
   const all = runtimeOf(source).all(CallAdmission);
-  const admission = getOrAdd(all, key, () => new CallAdmission());
+  const admission = all.getOrInsertComputed(key, () => new CallAdmission());
   admission.pending++;
   try {
     return await admission.run(wait, work);

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { runtimeOf } from './runtime.ts';
 
@@ -14,5 +13,9 @@ class Scopes {
 
 /** The only instance of a class for the recipes that have this session and this clock. */
 export function oneIn<Part>({ session, clock }: ClockScope, kind: new (scope: ClockScope) => Part): Part {
-  return runtimeOf(getOrAdd(runtimeOf(session).one(Scopes).byClock, clock, () => ({ session, clock }))).one(kind);
+  return runtimeOf(
+    runtimeOf(session)
+      .one(Scopes)
+      .byClock.getOrInsertComputed(clock, () => ({ session, clock })),
+  ).one(kind);
 }

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { SteadyMap } from '../../base/util/steady-map.ts';
 
 /*
@@ -26,14 +25,14 @@ export class Runtime<Source extends object> {
 
   /** The session's instances of a class, usually by path. Whoever adds one must delete it when it is unused. */
   all<Part extends object>(kind: { readonly prototype: Part }): SteadyMap<string, Part> {
-    return getOrAdd(this.#tables, kind, () => new SteadyMap()) as SteadyMap<string, Part>;
+    return this.#tables.getOrInsertComputed(kind, () => new SteadyMap()) as SteadyMap<string, Part>;
   }
 }
 
 /** A runtime is no property of its session, because an application can wrap a session or implement its own. */
 const runtimes = new WeakMap<object, Runtime<object>>();
 
-/** Every request calls this and `one`, so both avoid the closure that `getOrAdd` would allocate. */
+/** Every request calls this and `one`, so both avoid the closure that `getOrInsertComputed` would allocate. */
 export function runtimeOf<Source extends object>(source: Source): Runtime<Source> {
   if (!runtimes.has(source)) runtimes.set(source, new Runtime(source));
   return runtimes.get(source) as Runtime<Source>;

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { fingerprint } from './fingerprint.ts';
 import { type Field, isObject, ownField, type Path, shapeOf, valueAt } from './json-fields.ts';
 import { formOf, hasFields, isAlike } from './likeness.ts';
@@ -29,7 +28,7 @@ function columnsOf(value: unknown, path: Path = [], holder?: unknown, found = ne
   if (Array.isArray(form)) for (const [i, element] of form.entries()) columnsOf(element, [...path, i], form, found);
   else if (hasFields(form)) for (const name of Object.keys(form)) columnsOf(form[name], [...path, name], form, found);
   else if (!isObject(form) && form !== undefined && path.some((step) => typeof step === 'number'))
-    getOrAdd(found, shapeOf(path), () => []).push({ path, value: form, holder });
+    found.getOrInsertComputed(shapeOf(path), () => []).push({ path, value: form, holder });
   return found;
 }
 
@@ -90,7 +89,7 @@ function sourcesOf(stored: unknown, outputs: Iterable<Cell[]>): Map<unknown, Map
   for (const cells of outputs) {
     const pairs = cells.map(({ path, value }) => [value, path.reduce(ownField, stored) ?? value]);
     if (pairs.every(([output, input]) => output === input)) continue;
-    const known = getOrAdd(sources, nameOf(cells), () => new Map());
+    const known = sources.getOrInsertComputed(nameOf(cells), () => new Map());
     for (const [output, input] of pairs) known.set(output, input);
   }
   return sources;

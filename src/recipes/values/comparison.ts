@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { hasPrivateFields } from '../../base/util/instances.ts';
 import { type Fields, fingerprint, isRecord } from './fingerprint.ts';
 import { type Field, isObject, ownField, type Path, setField } from './json-fields.ts';
@@ -154,7 +153,7 @@ function originsOf(stored: readonly unknown[], before: readonly unknown[], after
   match((element) => equals.get(keyOf(element))?.pop());
   const matchBy = (traitsAt: (i: number) => string[]): void => {
     const owners = new Map<string, number[]>();
-    for (const i of free) for (const trait of traitsAt(i)) getOrAdd(owners, trait, () => []).push(i);
+    for (const i of free) for (const trait of traitsAt(i)) owners.getOrInsertComputed(trait, () => []).push(i);
     match((element) => {
       const votes = traitsOf(element).flatMap((trait) => (owners.get(trait)?.length === 1 ? owners.get(trait)! : []));
       const ranking = [...Map.groupBy(votes, (i) => i).values()].sort((a, b) => b.length - a.length);

@@ -1,5 +1,4 @@
 import { orElse } from '../../base/util/exceptions.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { type Fields, fingerprint, isSameValue } from './fingerprint.ts';
 import { type Check, isObject, PROBE, REJECTED, type StoredJson, valueAt } from './json-fields.ts';
 
@@ -82,7 +81,7 @@ function groupsOf(fields: Iterable<Added>): Added[][] {
   const groups = new Map<string, Added[]>();
   for (const field of fields) {
     const key = `${field.path.length} ${field.path.at(-1)}`;
-    getOrAdd(groups, groups.has(key) || groups.size < MAX_GROUPS ? key : '', () => []).push(field);
+    groups.getOrInsertComputed(groups.has(key) || groups.size < MAX_GROUPS ? key : '', () => []).push(field);
   }
   return [...groups.values()];
 }

@@ -1,5 +1,4 @@
 import { orUndefined } from '../../base/util/exceptions.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
 import { type Lookalike, lookalikesIn } from './columns.ts';
@@ -240,7 +239,7 @@ function lostIn<Part extends Pick<Copy, 'path' | 'seen'>>(output: unknown, copie
   if (moved.length === 0) return [];
   const found = new Map<string, Map<unknown, unknown[]>>();
   const take = ({ path, seen }: Part): boolean => {
-    const values = getOrAdd(found, shapeOf(path), () =>
+    const values = found.getOrInsertComputed(shapeOf(path), () =>
       Map.groupBy(valuesAt(output, path), (part) => fingerprint(part)),
     );
     return (values.get(fingerprint(seen))?.splice(-1).length ?? 0) > 0;

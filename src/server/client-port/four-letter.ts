@@ -1,6 +1,5 @@
 import { mntrValues } from '../../base/metrics/mntr.ts';
 import { formatZxid, zxidHex } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { DiskUsage } from '../../seams/storage.ts';
 import { countWatches, joined, type Pieces, watchesBySession } from './long-reports.ts';
 import type { ConnectionView, PortView, SettingsView } from './port-view.ts';
@@ -248,7 +247,7 @@ function* dump(view: PortView): Pieces {
   for (const [owner, paths] of owners) yield* listed(`${formatZxid(owner)}:`, paths);
   const byTime = new Map<number, string[]>();
   for (const { expires, remote, sessionId } of view.connections())
-    getOrAdd(byTime, expires, () => []).push(`ip: /${remote} sessionId: ${formatZxid(sessionId)}`);
+    byTime.getOrInsertComputed(expires, () => []).push(`ip: /${remote} sessionId: ${formatZxid(sessionId)}`);
   yield 'Connections dump:\nConnections ';
   yield* buckets([...byTime]);
 }

@@ -1,6 +1,5 @@
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import { isSystemCode } from '../../base/model/system-codes.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
 import { isThenable, typeName } from '../../base/validation/rules.ts';
 import { defaultLogger } from '../../client/session/logging.ts';
@@ -96,7 +95,7 @@ export class SeamGuard {
     function forward(this: object, ...args: unknown[]): unknown {
       return method.apply(targets.get(this) ?? first, args);
     }
-    return getOrAdd(this.#forwarders, method, () => forward);
+    return this.#forwarders.getOrInsertComputed(method, () => forward);
   }
 
   #call(name: string, call: CallContract, target: unknown, method: Method, args: unknown[]): void {

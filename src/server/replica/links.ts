@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { QuorumLink } from '../../seams/transport.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 
@@ -15,7 +14,7 @@ export class LinkRecord {
 
   /** An extension's own part of the record, which is created on first use. */
   part<Part>(kind: new () => Part): Part {
-    return getOrAdd(this.#parts, kind, () => new kind()) as Part;
+    return this.#parts.getOrInsertComputed(kind, () => new kind()) as Part;
   }
 }
 

@@ -1,6 +1,5 @@
 import type Long from 'long';
 import { counterOf, epochOf, formatZxid, maxZxid, ZXID_NONE } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { type AckEpochMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { EpochRules } from './epochs.ts';
@@ -63,8 +62,8 @@ export class Acks extends NoopProbe {
   }
 
   #link(learner: number, number: number): Link {
-    const links = getOrAdd(this.#links, learner, () => new Map());
-    return getOrAdd(links, number, () => new Link());
+    const links = this.#links.getOrInsertComputed(learner, () => new Map());
+    return links.getOrInsertComputed(number, () => new Link());
   }
 
   // ---- what a learner receives ----

@@ -1,5 +1,4 @@
 import { Op } from '../../base/model/codes.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Electorate, ServerSet } from './electorate.ts';
@@ -41,17 +40,17 @@ export class Confirmations extends NoopProbe {
   }
 
   #pulsesOf(leader: number): Map<number, Pulse> {
-    return getOrAdd(this.#pulses, leader, () => new Map());
+    return this.#pulses.getOrInsertComputed(leader, () => new Map());
   }
 
   #pulse(leader: number, learner: number, link: number): Pulse {
     const pulses = this.#pulsesOf(leader);
-    return getOrAdd(pulses, link, () => ({ learner, pings: 0, pongs: 0 }));
+    return pulses.getOrInsertComputed(link, () => ({ learner, pings: 0, pongs: 0 }));
   }
 
   #pendingOf(leader: number, link: number): Pending[] {
-    const links = getOrAdd(this.#pending, leader, () => new Map());
-    return getOrAdd(links, link, () => []);
+    const links = this.#pending.getOrInsertComputed(leader, () => new Map());
+    return links.getOrInsertComputed(link, () => []);
   }
 
   override received(from: number, to: number, link: number, message: QuorumMessage): void {

@@ -1,6 +1,5 @@
 import type { Role } from '../../api/node.ts';
 import { counterOf, epochOf, formatZxid } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import { isTransferOffer } from './acks.ts';
@@ -102,7 +101,7 @@ export class Leadership extends NoopProbe {
   }
 
   #promise(server: number, leader: number, epoch: number): void {
-    const promises = getOrAdd(this.#promises, epoch, () => new Map());
+    const promises = this.#promises.getOrInsertComputed(epoch, () => new Map());
     const other = promises.get(server);
     if (other !== undefined && !this.#ledger.isForgetful(server))
       this.#ledger.violated(

@@ -1,7 +1,6 @@
 import type Long from 'long';
 import type { Role } from '../../api/node.ts';
 import { epochOf, followsInHistory, formatZxid, zxidEquals } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { QuorumMessage } from '../../zab/messages.ts';
@@ -48,7 +47,7 @@ export class Ledger extends NoopProbe {
   }
 
   log(server: number): ServerLog {
-    return getOrAdd(this.#logs, server, () => new ServerLog(this.proposals.origin));
+    return this.#logs.getOrInsertComputed(server, () => new ServerLog(this.proposals.origin));
   }
 
   /**

@@ -1,7 +1,6 @@
 import Long from 'long';
 import { Op } from '../../base/model/codes.ts';
 import { epochOf, formatZxid, makeZxid, nextZxid } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
@@ -45,8 +44,8 @@ export class ReplyOrder extends NoopProbe {
   }
 
   #link(leader: number, link: number): Link {
-    const links = getOrAdd(this.#asked, leader, () => new Map());
-    return getOrAdd(links, link, () => ({ questions: [], sessionOrder: false }));
+    const links = this.#asked.getOrInsertComputed(leader, () => new Map());
+    return links.getOrInsertComputed(link, () => ({ questions: [], sessionOrder: false }));
   }
 
   override received(_from: number, to: number, link: number, message: QuorumMessage): void {

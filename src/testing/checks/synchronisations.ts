@@ -1,6 +1,5 @@
 import type Long from 'long';
 import { counterOf, formatZxid } from '../../base/model/zxid.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
@@ -40,7 +39,7 @@ export class Synchronisations extends NoopProbe {
   }
 
   #of(server: number): SyncState {
-    return getOrAdd(this.#states, server, () => ({ isEarly: false, isUncut: false, refusals: 0 }));
+    return this.#states.getOrInsertComputed(server, () => ({ isEarly: false, isUncut: false, refusals: 0 }));
   }
 
   override booted(server: number): void {

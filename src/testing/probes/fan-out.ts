@@ -1,6 +1,5 @@
 import type Long from 'long';
 import type { Txn } from '../../base/model/records.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { NoopProbe, type Probe } from './probe.ts';
 
 /** A probe that sees what a node exposes to its application, rather than the state of its replica. */
@@ -70,7 +69,7 @@ export class ProbeFanOut implements Probe {
   }
 
   #listenersOf(call: keyof Probe): Partial<Probe>[] {
-    return getOrAdd(this.#listeners, call, () =>
+    return this.#listeners.getOrInsertComputed(call, () =>
       this.#members.filter((member) => member[call] !== NoopProbe.prototype[call]),
     );
   }

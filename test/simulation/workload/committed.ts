@@ -2,7 +2,6 @@ import type Long from 'long';
 import type { Role } from '../../../src/api/node.ts';
 import type { Txn } from '../../../src/base/model/records.ts';
 import { compareZxid, zxidEquals, zxidHex } from '../../../src/base/model/zxid.ts';
-import { getOrAdd } from '../../../src/base/util/get-or-add.ts';
 import { decodeTxn } from '../../../src/io/wire/txn.ts';
 import type { Recovered } from '../../../src/seams/storage.ts';
 import type { ApplicationProbe } from '../../../src/testing/probes/fan-out.ts';
@@ -275,7 +274,7 @@ export class CommittedHistory extends NoopProbe implements ApplicationProbe {
         return;
       case Packet.REVALIDATE:
         if (message.timeout !== undefined)
-          getOrAdd(this.#askedFor, zxidHex(message.sessionId), () => new Map()).set(from, this.#now());
+          this.#askedFor.getOrInsertComputed(zxidHex(message.sessionId), () => new Map()).set(from, this.#now());
         return;
       case Packet.TRUNC:
         log.truncated = new Set(log.entries.filter((entry) => compareZxid(entry.zxid, message.zxid) > 0));

@@ -4,7 +4,6 @@ import { Op, Perms } from '../../../src/base/model/codes.ts';
 import type { Acl, CreateTxn, Id, Stat, Txn, TxnBody } from '../../../src/base/model/records.ts';
 import { ZXID_NONE, zxidEquals, zxidHex } from '../../../src/base/model/zxid.ts';
 import type { Octets } from '../../../src/base/util/bytes.ts';
-import { getOrAdd } from '../../../src/base/util/get-or-add.ts';
 import { THRESHOLDS } from '../../../src/base/util/thresholds.ts';
 import { listedIn } from '../../../src/tree/closed-paths.ts';
 
@@ -276,7 +275,7 @@ export class ReferenceTree {
   }
 
   #put(path: string, znode: Znode | null): void {
-    const versions = getOrAdd(this.#versions, path, () => []);
+    const versions = this.#versions.getOrInsertComputed(path, () => []);
     // The parts of a multi have one position, because no client can see a state between them.
     if (versions.at(-1)?.since === this.#position) versions.pop();
     versions.push({ since: this.#position, znode });

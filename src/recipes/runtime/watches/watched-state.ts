@@ -1,7 +1,6 @@
 import type { Session } from '../../../api/session.ts';
 import type { WatchEvent, Watcher } from '../../../api/watches.ts';
 import type { Stat } from '../../../base/model/records.ts';
-import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { SteadyMap } from '../../../base/util/steady-map.ts';
 import { onEnd, sessionEndedError } from '../../../client/kept/session-state.ts';
 import { abortable } from '../../../io/async/waits.ts';
@@ -118,7 +117,7 @@ function shared<T>(
   const evict = (): void => {
     if (all.get(path) === state) all.delete(path);
   };
-  const state: WatchedState<T> = getOrAdd(all, path, () => new WatchedState(session, read, evict));
+  const state: WatchedState<T> = all.getOrInsertComputed(path, () => new WatchedState(session, read, evict));
   return state;
 }
 

@@ -1,6 +1,5 @@
 import type { Session } from '../../../api/session.ts';
 import { TURNS } from '../../../base/model/recipe-names.ts';
-import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { clockOf } from '../../../client/kept/session-state.ts';
 import { until } from '../../../io/async/waits.ts';
 import { synced } from '../retry.ts';
@@ -38,7 +37,7 @@ export const queueUnder = (path: string): string => childPath(path, TURNS);
 export function compareAndSet<Found, Result>(session: Session, steps: CompareAndSet<Found, Result>): Promise<Result> {
   const { queue, signal } = steps;
   const queues = runtimeOf(session).all(WriteTurn);
-  const turn = getOrAdd(queues, queue, () => new WriteTurn(session, queue));
+  const turn = queues.getOrInsertComputed(queue, () => new WriteTurn(session, queue));
   const earlier = turn.tail;
   const run = (): Promise<Result> => repeat(session, steps, turn);
   const result = earlier === undefined ? run() : until(signal, earlier).then(run);

@@ -5,7 +5,6 @@ import { ZabError } from '../../../base/model/errors.ts';
 import { MARKER_PREFIX } from '../../../base/model/recipe-names.ts';
 import { octetsFromText } from '../../../base/util/bytes.ts';
 import { Fifo } from '../../../base/util/fifo.ts';
-import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { clockOf, onState } from '../../../client/kept/session-state.ts';
 import { abortable } from '../../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
@@ -117,7 +116,7 @@ export class Markers {
       return free;
     }
     return abortable<Marker>(signal, (resolve, reject) => {
-      const pool = getOrAdd(this.#pools, location.parent, () => new Pool(location.parent));
+      const pool = this.#pools.getOrInsertComputed(location.parent, () => new Pool(location.parent));
       const waiter: Waiter = { location, resolve, reject, isOver: false };
       pool.waiting.push(waiter);
       this.#review(pool);
@@ -224,7 +223,7 @@ export class Markers {
     this.#leaving -= weight;
     this.#used -= weight;
     if (isRefused && isIntact) {
-      const home = getOrAdd(this.#pools, pool.parent, () => pool);
+      const home = this.#pools.getOrInsertComputed(pool.parent, () => pool);
       home.size++;
       this.#offer({ ...marker, pool: home, isUndeletable: true });
     }

@@ -1,7 +1,6 @@
 import { ZabError } from '../../../base/model/errors.ts';
 import { Chain } from '../../../base/util/chain.ts';
 import { detached } from '../../../base/util/detached.ts';
-import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { SteadyMap } from '../../../base/util/steady-map.ts';
 import { countTraffic } from '../../../base/util/traffic.ts';
 import { runtimeOf } from '../runtime.ts';
@@ -79,7 +78,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     plannerOf: (writer: Writer<Call>) => Plans,
   ): Writer<Call, Plans> {
     const writers = runtimeOf(source).all(Writer);
-    return getOrAdd(writers, name, () => new Writer(plannerOf, () => writers.delete(name)));
+    return writers.getOrInsertComputed(name, () => new Writer(plannerOf, () => writers.delete(name)));
   }
 
   /** Returns the call's result. Throws OVERLOADED, or NODE_STOPPED. */

@@ -1,5 +1,4 @@
 import type { Session } from '../../../api/session.ts';
-import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { retried, synced } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
 
@@ -16,7 +15,7 @@ class Reads {
  */
 export function syncedChildren(session: Session, parent: string): Promise<readonly string[]> {
   const all = runtimeOf(session).all(Reads);
-  const own = getOrAdd(all, parent, () => new Reads());
+  const own = all.getOrInsertComputed(parent, () => new Reads());
   if (own.next !== undefined) return own.next;
   const next = own.ended.then(async () => {
     own.next = undefined;

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../../../src/base/util/get-or-add.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
 import type { Sockets } from '../../../../src/seams/sockets.ts';
 import type { SimFleet } from '../../../../src/testing/fleet/fleet.ts';
@@ -91,7 +90,7 @@ export class Environment {
   }
 
   of({ id }: { readonly id: number }): Circumstances {
-    return getOrAdd(this.#circumstances, id, () => ({ lookupDelay: 0, servingSince: 0, interruptions: 0 }));
+    return this.#circumstances.getOrInsertComputed(id, () => ({ lookupDelay: 0, servingSince: 0, interruptions: 0 }));
   }
 
   /**

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { getOrAdd } from '../../../../src/base/util/get-or-add.ts';
 import type { ConformanceCase } from '../../../../src/testing/conformance/conformance.ts';
 
 /**
@@ -58,7 +57,7 @@ export function itEnforces<Fault>({ file, suite, harmless, breaches, noDuty, uns
     describe(quote, () => {
       for (const [name, rejectedBy, fault] of rows)
         it(`rejects ${name}`, async () => {
-          await getOrAdd(controls, rejectedBy, () => runCase(suite(harmless), rejectedBy));
+          await controls.getOrInsertComputed(rejectedBy, () => runCase(suite(harmless), rejectedBy));
           const error = await runCase(suite(fault), rejectedBy).catch((thrown: unknown) => thrown);
           // A skip, or a mistake in the fault itself, would be another class of error.
           expect(String(error)).toMatch(/^(Zab)?Error: /);
