@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { ownMessageOf } from './base/util/exceptions.ts';
 import { printable } from './base/util/printable.ts';
 import { check } from './cli/check.ts';
 import { ConfigurationError, configureServer } from './cli/configured-server.ts';
@@ -68,7 +69,7 @@ async function runServerCommand(command: ServerCommand): Promise<number> {
 }
 
 function reportFailure(error: unknown, command?: ServerCommand): number {
-  processLogger(command)('error', `the server has failed: ${error instanceof Error ? error.message : String(error)}`);
+  processLogger(command)('error', `the server has failed: ${ownMessageOf(error)}`);
   return EXIT.failed;
 }
 

@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { EnsembleNodeOptions } from './api/ensemble-node-options.ts';
 import { assembleReplicaThread } from './assembly/assemble.ts';
 import { ZabError } from './base/model/errors.ts';
-import { asError } from './base/util/assert.ts';
+import { asError } from './base/util/exceptions.ts';
 import { isWarning } from './client/session/logging.ts';
 import { type SecretOption, secretsOf, warnIfWeak } from './io/auth/secrets.ts';
 import { markReplicaThread } from './nodejs/file-storage.ts';

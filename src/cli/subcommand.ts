@@ -1,4 +1,5 @@
 import { isStorageError } from '../base/model/errors.ts';
+import { ownMessageOf } from '../base/util/exceptions.ts';
 import { printableLines } from '../base/util/printable.ts';
 import { ZabError } from '../index.ts';
 import { Output, type Streams } from './output.ts';
@@ -58,7 +59,7 @@ function reportFailure(error: unknown, { usage }: Subcommand, output: Output, { 
     return EXIT.misused;
   }
   const code = error instanceof ZabError && !isStorageError(error) ? error.code : 'FAILED';
-  const message = error instanceof Error ? error.message : String(error);
+  const message = ownMessageOf(error);
   // The code is for programs.
   output.report(code, message.replace(/^BAD_ARGUMENTS(?: \(-8\)(?: \S+)?)?: /, ''));
   return code === 'ABORTED' ? EXIT.interrupted : EXIT.failed;

@@ -2,7 +2,7 @@ import type { ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { type AssembledNode, assembleApplication, assembleNode, assembleReplicaThread } from '../assembly/assemble.ts';
-import { asError } from '../base/util/assert.ts';
+import { asError } from '../base/util/exceptions.ts';
 import { LISTENER_FAILED } from '../client/session/listeners.ts';
 import { fileStorage } from '../io/storage/file-storage.ts';
 import type { Clock } from '../seams/clock.ts';

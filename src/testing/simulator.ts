@@ -3,7 +3,7 @@ import type { EnsembleNode } from '../api/node.ts';
 import type { Session, SessionOptions } from '../api/session.ts';
 import { ZabError } from '../base/model/errors.ts';
 import { formatZxid } from '../base/model/zxid.ts';
-import { asError } from '../base/util/assert.ts';
+import { asError } from '../base/util/exceptions.ts';
 import { checkNames } from '../base/validation/rules.ts';
 import { show } from '../base/validation/values.ts';
 import { badArgument } from '../client/session/arguments.ts';

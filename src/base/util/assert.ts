@@ -10,6 +10,3 @@ setErrorName(InvariantError, 'InvariantError');
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new InvariantError(message);
 }
-
-/** Converts a thrown or rejected value to an Error. */
-export const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));

@@ -19,6 +19,18 @@ export function orElse<T, Fallback>(compute: () => T, fallback: Fallback): T | F
 
 export const orUndefined = <T>(compute: () => T): T | undefined => orElse(compute, undefined);
 
+/**
+ * Under Jest, the errors of Node.js are of another realm, which `instanceof` misses. `Error.isError` misses the errors
+ * of libraries that only inherit the prototype.
+ */
+export const isError = (value: unknown): value is Error => value instanceof Error || Error.isError(value);
+
+/** Converts a thrown or rejected value to an Error. */
+export const asError = (thrown: unknown): Error => (isError(thrown) ? thrown : new Error(String(thrown)));
+
+/** The message of a thrown value, without its causes. */
+export const ownMessageOf = (thrown: unknown): string => String(isError(thrown) ? thrown.message : thrown);
+
 /** Includes the causes, because the message of a failed `fetch` alone says nothing. */
 export function messageOf(error: unknown, depth = 0): string {
   try {

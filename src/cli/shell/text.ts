@@ -1,3 +1,4 @@
+import { ownMessageOf } from '../../base/util/exceptions.ts';
 import { printable } from '../../base/util/printable.ts';
 import { type Acl, formatZxid, Long, type Stat, ZabError } from '../../index.ts';
 import { UsageError } from './words.ts';
@@ -81,7 +82,7 @@ const ZKCLI_MESSAGES: Readonly<Record<string, string>> = {
 export function errorText(error: unknown): string {
   if (error instanceof ZabError && ZKCLI_MESSAGES[error.code] !== undefined && error.path !== undefined)
     return ZKCLI_MESSAGES[error.code] + error.path;
-  return error instanceof Error ? error.message : String(error);
+  return ownMessageOf(error);
 }
 
 /** A value for `--json`: zxids and ids as hex, data as text where it is text. */

@@ -1,5 +1,6 @@
 import type { WaitOptions } from '../../api/kept-session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { isError } from '../../base/util/exceptions.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkOptions, type Usage, WAIT_OPTIONS } from '../session/call-options.ts';
 import { Deadline, timeoutMessage } from '../session/deadline.ts';
@@ -24,7 +25,7 @@ export const PLAIN_WAIT: Usage = { call: 'A call of a recipe', takes: WAIT_OPTIO
 export function timeoutError({ source, path, cause: causeOf }: WaitSubject, timeout: number): ZabError {
   const cause = (source && internalsOf(source).unavailableReason?.()) ?? causeOf?.();
   const message = timeoutMessage(path, timeout, cause);
-  return new ZabError('OPERATION_TIMEOUT', message, 'not-done', path, cause instanceof Error ? { cause } : undefined);
+  return new ZabError('OPERATION_TIMEOUT', message, 'not-done', path, isError(cause) ? { cause } : undefined);
 }
 
 /** Replaces ABORTED with a typed `reason` of the abort, and keeps the outcome. */

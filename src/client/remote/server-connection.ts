@@ -1,4 +1,5 @@
 import type { TlsFault } from '../../base/model/errors.ts';
+import { ownMessageOf } from '../../base/util/exceptions.ts';
 import { Fifo } from '../../base/util/fifo.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { SaslLogin } from '../../io/auth/sasl-client.ts';
@@ -238,7 +239,7 @@ export class ServerConnection implements SocketHandler {
     } catch (error) {
       if (error instanceof SaslFailure) return this.#authFailed(error.message);
       this.#parts.logger('warn', `${this.name} sent a malformed frame; closing the connection`, { error });
-      this.end(`it sent a malformed frame: ${error instanceof Error ? error.message : String(error)}`);
+      this.end(`it sent a malformed frame: ${ownMessageOf(error)}`);
     }
   }
 

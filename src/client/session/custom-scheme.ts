@@ -1,5 +1,6 @@
 import type { AuthProvider, ConnectedClient } from '../../api/auth-provider.ts';
 import { type Octets, octetsFromBytes, octetsToBytes } from '../../base/util/bytes.ts';
+import { isError } from '../../base/util/exceptions.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { AclScheme } from '../../tree/acl-schemes.ts';
 
@@ -40,7 +41,7 @@ export class CustomScheme implements AclScheme {
       // The error message might contain the credential.
       this.#logger(
         'error',
-        `authProviders.${this.#name}.${method} threw ${error instanceof Error ? error.name : typeof error}`,
+        `authProviders.${this.#name}.${method} threw ${isError(error) ? error.name : typeof error}`,
       );
       return undefined;
     }

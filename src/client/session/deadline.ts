@@ -1,5 +1,6 @@
 import type { CallOptions } from '../../api/operations.ts';
 import { type Outcome, ZabError } from '../../base/model/errors.ts';
+import { ownMessageOf } from '../../base/util/exceptions.ts';
 import { isSignal, show } from '../../base/validation/values.ts';
 import { type Abortable, LightSignal, type Listener, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
@@ -124,7 +125,7 @@ export class Deadline extends LightSignal {
 
 /** The message of a timeout. `cause` is an error or a text that says what the call was waiting for. */
 export function timeoutMessage(path: string | undefined, timeout: number, cause: unknown): string {
-  const why = cause === undefined ? '' : `: ${cause instanceof Error ? cause.message : String(cause)}`;
+  const why = cause === undefined ? '' : `: ${ownMessageOf(cause)}`;
   return `OPERATION_TIMEOUT${path ? ` ${path}` : ''}: timed out after ${timeout} ms${why}`;
 }
 

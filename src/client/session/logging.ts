@@ -1,5 +1,5 @@
 import { detached } from '../../base/util/detached.ts';
-import { messageOf, stacksOf } from '../../base/util/exceptions.ts';
+import { isError, messageOf, stacksOf } from '../../base/util/exceptions.ts';
 import { printable, printableLines } from '../../base/util/printable.ts';
 import type { Logger, LogLevel, ObjectLogger } from '../../seams/logger.ts';
 
@@ -53,11 +53,11 @@ function writerTo(target: ObjectLogger): Logger {
 /** pino serialises an error only under the name `err`. */
 function withErr(fields: Fields): Fields {
   const { error, ...rest } = fields;
-  return error instanceof Error ? { ...rest, err: error } : { ...fields };
+  return isError(error) ? { ...rest, err: error } : { ...fields };
 }
 
 /** In JSON, an error has neither its message nor its stack. */
 const withStacks = (fields: Fields): Fields =>
   Object.fromEntries(
-    Object.entries(fields).map(([name, value]) => [name, value instanceof Error ? (value.stack ?? `${value}`) : value]),
+    Object.entries(fields).map(([name, value]) => [name, isError(value) ? (value.stack ?? `${value}`) : value]),
   );

@@ -2,6 +2,7 @@ import type Long from 'long';
 import { DataError } from '../../base/model/errors.ts';
 import type { SnapshotSource } from '../../base/model/records.ts';
 import { compareZxid, formatZxid, minZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { ownMessageOf } from '../../base/util/exceptions.ts';
 import { isMisread, NOT_UTF8 } from '../../base/util/text-file.ts';
 import type { FileSystem, LockNotes } from '../../seams/file-system.ts';
 import type { NewGunzip } from '../../seams/gunzip.ts';
@@ -159,7 +160,7 @@ export class DataDirectory implements Store {
   #warn(message: string, error: unknown): void {
     this.#options.logger('warn', message, {
       dataDir: this.#settings.dataDir,
-      error: error instanceof Error ? error.message : String(error),
+      error: ownMessageOf(error),
     });
   }
 

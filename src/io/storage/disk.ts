@@ -1,5 +1,6 @@
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import { allocBytes, readUtf8 } from '../../base/util/bytes.ts';
+import { isError } from '../../base/util/exceptions.ts';
 import { decodeText } from '../../base/util/text-file.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { FileSystem, LockNotes, OpenFile, OpenMode } from '../../seams/file-system.ts';
@@ -346,7 +347,7 @@ function* withDiskError<T>(operation: string, path: string, steps: Steps<T>): St
     return yield* steps;
   } catch (error) {
     // A cancellation is not a failure of the disk.
-    if (error instanceof Cancelled || !(error instanceof Error)) throw error;
+    if (error instanceof Cancelled || !isError(error)) throw error;
     throw new DiskError(operation, path, error);
   }
 }

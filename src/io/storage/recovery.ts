@@ -2,6 +2,7 @@ import type Long from 'long';
 import { DataError } from '../../base/model/errors.ts';
 import type { SnapshotSink } from '../../base/model/records.ts';
 import { compareZxid, formatZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
+import { isError } from '../../base/util/exceptions.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { RecoverySink } from '../../seams/storage.ts';
 import { ZnodeTree } from '../../tree/tree.ts';
@@ -173,7 +174,7 @@ export function* repairHistory(disk: Disk, dirs: StoreDirs, found: Replay, logge
  * nothing shows that the data is corrupt.
  */
 function withSkippedSnapshots(disk: Disk, rejected: readonly RejectedSnapshot[], error: unknown): unknown {
-  if (rejected.length === 0 || !(error instanceof Error) || error instanceof DiskError || error instanceof Cancelled)
+  if (rejected.length === 0 || !isError(error) || error instanceof DiskError || error instanceof Cancelled)
     return error;
   const faults = rejected.map(({ file, fault }) => describeFault(file, fault));
   const message = `${error.message}; unusable snapshots: ${faults.join('; ')}`;

@@ -1,4 +1,5 @@
 import { setErrorName } from '../../base/util/error-name.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import type { Clock } from '../../seams/clock.ts';
 
 /*
@@ -81,7 +82,7 @@ class Run<T> implements RunningChain {
         result = this.#steps.throw(reason);
       }
     } catch (thrown) {
-      this.#done(thrown instanceof Error ? thrown : new Error(String(thrown)));
+      this.#done(asError(thrown));
       return;
     }
     if (result.done === true) this.#done(null, result.value);

@@ -1,4 +1,5 @@
 import { createGunzip, type Gunzip as GunzipStream } from 'node:zlib';
+import { asError } from '../../base/util/exceptions.ts';
 import { type Gunzip, GunzipError } from '../../seams/gunzip.ts';
 
 /** Decompresses gzip data with `node:zlib`. */
@@ -17,7 +18,7 @@ class NodeGunzip implements Gunzip {
       try {
         take(chunk);
       } catch (error) {
-        this.#fail(error instanceof Error ? error : new Error(String(error)));
+        this.#fail(asError(error));
       }
     });
     this.#gunzip.on('error', (error: NodeJS.ErrnoException) => {

@@ -2,6 +2,7 @@ import Long from 'long';
 import type { CreateOptions } from '../../api/operations.ts';
 import type { SnapshotSink } from '../../base/model/records.ts';
 import { compareZxid, formatZxid, type LongInput, maxZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
+import { isError } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedLong, checkedPath } from '../../client/session/arguments.ts';
 import { TreeView } from '../../client/session/local-tree.ts';
@@ -184,7 +185,7 @@ function* untilCorruption(steps: Steps<unknown>): Steps<string | undefined> {
 
 /** Anything else is an I/O failure. */
 const isCorruption = (error: unknown): error is Error =>
-  error instanceof Error && !(error instanceof DiskError) && !(error instanceof Cancelled);
+  isError(error) && !(error instanceof DiskError) && !(error instanceof Cancelled);
 
 /**
  * Loads a snapshot. Returns null if it is corrupt, or partly contains transactions after `limit`, which were applied

@@ -1,4 +1,4 @@
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { abortError } from '../../client/session/calls.ts';
 import { Cancelled, type ChainStep, run, type Steps } from '../../io/storage/steps.ts';
 import { storageError } from '../../io/storage/storage-error.ts';

@@ -1,5 +1,5 @@
 import type { EnsembleNode } from '../../api/node.ts';
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { memoizeLast } from '../../base/util/memoize-last.ts';
 import { isSameData } from '../../base/util/same-data.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { until } from '../../io/async/waits.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Clock } from '../../seams/clock.ts';

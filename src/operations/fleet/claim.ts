@@ -1,5 +1,5 @@
 import { ZabError } from '../../base/model/errors.ts';
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import type { Logger } from '../../seams/logger.ts';
 import { randomServerId } from '../../server/node/joining/join.ts';
 import type { ResolvedFleet, Slot } from '../../server/options/fleet.ts';

@@ -1,5 +1,5 @@
 import type { ServerSpec } from '../../api/members.ts';
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import type { Logger } from '../../seams/logger.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { FIRST_VERSION } from './bootstrap.ts';

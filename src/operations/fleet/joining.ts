@@ -1,4 +1,4 @@
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { type Address, placeholderHost } from '../../server/membership/instance-address.ts';
 import type { Service } from '../../server/node/service.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';

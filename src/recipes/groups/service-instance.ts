@@ -1,4 +1,4 @@
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';

@@ -1,5 +1,5 @@
 import type { Session } from '../../api/session.ts';
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { isEnding } from './retry.ts';
 import { warn } from './warnings.ts';
 

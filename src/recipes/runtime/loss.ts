@@ -1,6 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { ownMessageOf } from '../../base/util/exceptions.ts';
 import { isUnusable } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { hasCode } from './retry.ts';
@@ -25,7 +26,7 @@ export function lossOf(source: Session | KeptSession, error: unknown): unknown {
 /** The error for a read of a lost view, such as the `map` at `path`. It has the code of its cause. */
 export function lostError(view: string, path: string, cause: unknown): ZabError {
   const code = cause instanceof ZabError ? cause.code : 'SYSTEM_ERROR';
-  const why = (cause instanceof Error ? cause.message : String(cause)).replace(`${code}: `, '');
+  const why = ownMessageOf(cause).replace(`${code}: `, '');
   const advice = code === 'SESSION_EXPIRED' ? '. To survive the end of a session, open it on keepSession(…)' : '';
   const message = `${code} ${path}: the ${view} can never be current again, and so cannot be read: ${why}${advice}`;
   return new ZabError(code, message, 'not-done', path, { cause });

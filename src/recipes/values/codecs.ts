@@ -2,7 +2,7 @@ import type { JsonOf } from '../../api/procedures.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { DECIMAL, INT, LONG, type NumberFormat } from '../../base/model/number-formats.ts';
 import { isAscii, type Octets, octetsFromBytes, octetsToBytes, unpooledBytes } from '../../base/util/bytes.ts';
-import { messageOf, orElse, orUndefined } from '../../base/util/exceptions.ts';
+import { messageOf, orElse, orUndefined, ownMessageOf } from '../../base/util/exceptions.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { isThenable } from '../../base/validation/rules.ts';
 import { show } from '../../base/validation/values.ts';
@@ -292,5 +292,4 @@ export function octetsDecoder<T>(codec: Codec<T, never>): (data: Octets) => T {
   return (data) => (isPlainJson(codec) && isAscii(data) ? JSON.parse(data) : decodedBy(codec, toBytes(data)));
 }
 
-const reasonOf = (cause: unknown): string =>
-  orUndefined(() => String(cause instanceof Error ? cause.message : cause)) ?? messageOf(cause);
+const reasonOf = (cause: unknown): string => orUndefined(() => ownMessageOf(cause)) ?? messageOf(cause);

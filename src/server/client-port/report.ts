@@ -3,8 +3,8 @@ import { counter, type Family, gauge, keyedGauge } from '../../base/metrics/fami
 import { namespaceOf } from '../../base/metrics/server-metrics.ts';
 import { Op } from '../../base/model/codes.ts';
 import type { SnapshotSource } from '../../base/model/records.ts';
-import { asError } from '../../base/util/assert.ts';
 import { octetsFromText, octetsToBytes } from '../../base/util/bytes.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { Fifo } from '../../base/util/fifo.ts';
 import type { DiskUsage } from '../../seams/storage.ts';
 import { ExactSnapshot } from '../../tree/exact-snapshot.ts';

@@ -1,3 +1,4 @@
+import { isError, ownMessageOf } from '../../base/util/exceptions.ts';
 import { printable } from '../../base/util/printable.ts';
 import { checkNames } from '../../base/validation/rules.ts';
 import { badOption } from '../../base/validation/values.ts';
@@ -52,7 +53,7 @@ const jsonLine: LineOf = (time, level, message, fields) => {
   const line: Record<string, unknown> = { time, level, message };
   for (const [name, value] of Object.entries(fields)) {
     line[name] = plain(value);
-    if (value instanceof Error) line.stack = value.stack;
+    if (isError(value)) line.stack = value.stack;
   }
   return printable(JSON.stringify(line));
 };
@@ -60,7 +61,7 @@ const jsonLine: LineOf = (time, level, message, fields) => {
 /** Converts values that JSON cannot represent to strings, so that no field can make the logger throw. */
 function plain(value: unknown): string | number | boolean | null {
   if (value === null || typeof value === 'number' || typeof value === 'boolean') return value;
-  return value instanceof Error ? value.message : String(value);
+  return ownMessageOf(value);
 }
 
 function toConsole(line: string, level: LogLevel): void {

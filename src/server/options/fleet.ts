@@ -1,4 +1,4 @@
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
 import { badOption, integerOption, optionError } from '../../base/validation/values.ts';
 import { canBeHost } from '../../client/remote/host-syntax.ts';

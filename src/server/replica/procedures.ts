@@ -2,7 +2,7 @@ import type { ProcedureCaller } from '../../api/procedures.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { copyOfLong } from '../../base/model/zxid.ts';
 import { octetsToText } from '../../base/util/bytes.ts';
-import { ExceptionThrottle, orElse, stacksOf } from '../../base/util/exceptions.ts';
+import { ExceptionThrottle, orElse, ownMessageOf, stacksOf } from '../../base/util/exceptions.ts';
 import { type JsonLimits, MAX_JSON_DEPTH, parseLimitedJson } from '../../base/util/json.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
 import { show } from '../../base/validation/values.ts';
@@ -169,5 +169,4 @@ function jsonOf(what: string, value: unknown): string {
 }
 
 /** A description of any thrown value. */
-const reasonOf = (thrown: unknown): string =>
-  orElse(() => String(thrown instanceof Error ? thrown.message : thrown).slice(0, MAX_REASON), UNPRINTABLE);
+const reasonOf = (thrown: unknown): string => orElse(() => ownMessageOf(thrown).slice(0, MAX_REASON), UNPRINTABLE);

@@ -12,8 +12,9 @@ import type {
   ZnodeRecord,
 } from '../../base/model/records.ts';
 import { compareZxid, epochOf, formatZxid, ZXID_NONE } from '../../base/model/zxid.ts';
-import { asError, assert, InvariantError } from '../../base/util/assert.ts';
+import { assert, InvariantError } from '../../base/util/assert.ts';
 import { octetsFromText, octetsToText } from '../../base/util/bytes.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { ByteBlocks } from '../../io/wire/byte-blocks.ts';
 import { JuteWriter } from '../../io/wire/jute.ts';
 import { decodeRequestBody } from '../../io/wire/requests.ts';

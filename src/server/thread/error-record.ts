@@ -1,5 +1,6 @@
 import { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from '../../base/model/errors.ts';
-import { asError, InvariantError } from '../../base/util/assert.ts';
+import { InvariantError } from '../../base/util/assert.ts';
+import { asError, isError } from '../../base/util/exceptions.ts';
 
 /** A serialised error. Structured cloning between threads preserves only the built-in error classes. */
 export interface ErrorRecord {
@@ -62,7 +63,7 @@ type Fields = Readonly<Record<string, unknown>>;
 export const serializeFields = (fields: Fields): Fields =>
   Object.fromEntries(
     Object.entries(fields).map(([name, value]) => {
-      if (value instanceof Error) return [name, { error: errorRecord(value) }];
+      if (isError(value)) return [name, { error: errorRecord(value) }];
       return [name, isPlain(value) ? value : String(value)];
     }),
   );

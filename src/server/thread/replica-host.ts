@@ -1,6 +1,6 @@
 import Long from 'long';
 import { copyOfZxid } from '../../base/model/zxid.ts';
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { NOTICED_PAUSE } from '../../client/session/lease-terms.ts';
 import { QuorumDecoder } from '../../io/wire/quorum.ts';
 import type { TimerHandle } from '../../seams/clock.ts';

@@ -1,3 +1,5 @@
+import { isError } from '../../base/util/exceptions.ts';
+
 /** One test of a conformance suite. */
 export interface ConformanceCase {
   readonly name: string;
@@ -57,7 +59,7 @@ export async function fails(promise: Promise<unknown>, what: string): Promise<Er
   try {
     await promise;
   } catch (error) {
-    check(error instanceof Error && error.message !== '', `${what} failed without an error message`);
+    check(isError(error) && error.message !== '', `${what} failed without an error message`);
     return error as Error;
   }
   throw new Error(`${what} should have failed`);

@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { SnapshotDigest, SnapshotHead, ZnodeRecord } from '../../base/model/records.ts';
 import { compareZxid, formatZxid } from '../../base/model/zxid.ts';
 import { octetsFromBytes, octetsToText } from '../../base/util/bytes.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { fileStorage } from '../../io/storage/file-storage.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Recovered, RecoverySink, Storage } from '../../seams/storage.ts';
@@ -88,7 +89,7 @@ function rebuild(history: RecoveryCopy, found: Recovered, digest: boolean): Reco
   try {
     return { error: null, found, entries: history.entries, tree: treeAt(found.lastZxid), treeAt };
   } catch (thrown) {
-    return { error: thrown instanceof Error ? thrown : new Error(String(thrown)) };
+    return { error: asError(thrown) };
   }
 }
 

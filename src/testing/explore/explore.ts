@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { asError } from '../../base/util/assert.ts';
 import { setErrorName } from '../../base/util/error-name.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import {
   boolean,
   callback,

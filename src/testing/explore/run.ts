@@ -1,3 +1,4 @@
+import { asError } from '../../base/util/exceptions.ts';
 import { checkNames } from '../../base/validation/rules.ts';
 import type { Simulation } from '../api/simulation.ts';
 import { drawFleetFaults, fleetDuration } from '../fleet/default-faults.ts';
@@ -163,7 +164,7 @@ export async function runWatched(
   try {
     counts = await unlessItFails(sim, run(sim, nemesis, begin, duration, options));
   } catch (error) {
-    failure = error instanceof Error ? error : new Error(String(error));
+    failure = asError(error);
   }
   const { injected, skipped, waiting } = nemesis.dispatcher;
   const result: RunResult = {

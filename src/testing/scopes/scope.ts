@@ -1,5 +1,5 @@
 import { ZabError } from '../../base/model/errors.ts';
-import { asError } from '../../base/util/assert.ts';
+import { asError } from '../../base/util/exceptions.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { hint } from '../hint.ts';

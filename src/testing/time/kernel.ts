@@ -1,3 +1,4 @@
+import { asError } from '../../base/util/exceptions.ts';
 import { setImmediate } from '../../base/util/host-timers.ts';
 import { Heap } from '../../io/async/heap.ts';
 import type { ApplicationListener } from '../journal/listener.ts';
@@ -219,7 +220,7 @@ export class Kernel {
       if (owner?.inScope === undefined) run();
       else owner.inScope(run);
     } catch (error) {
-      const cause = error instanceof Error ? error : new Error(String(error));
+      const cause = asError(error);
       this.fail(
         owner === null
           ? cause

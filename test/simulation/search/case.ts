@@ -1,5 +1,5 @@
 import { ZabError } from '../../../src/base/model/errors.ts';
-import { asError } from '../../../src/base/util/assert.ts';
+import { asError } from '../../../src/base/util/exceptions.ts';
 import { ProcessDied } from '../../../src/testing/awaitable.ts';
 import { finale, together } from '../../../src/testing/explore/finale.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';

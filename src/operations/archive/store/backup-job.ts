@@ -1,4 +1,4 @@
-import { asError } from '../../../base/util/assert.ts';
+import { asError } from '../../../base/util/exceptions.ts';
 import { sleep } from '../../../io/async/waits.ts';
 import { type BackupHost, type BackupPlan, BackupSteps } from './backup-steps.ts';
 import { heartbeatName, MIN_PERIOD, periodOf, writeHeartbeat } from './heartbeat.ts';

@@ -1,7 +1,7 @@
 import type { EnsembleNode } from '../../../api/node.ts';
 import type { SnapshotSource } from '../../../base/model/records.ts';
 import { compareZxid, makeZxid, maxZxid } from '../../../base/model/zxid.ts';
-import { asError } from '../../../base/util/assert.ts';
+import { asError } from '../../../base/util/exceptions.ts';
 import { sleep } from '../../../io/async/waits.ts';
 import { SnapshotFileWriter } from '../../../io/wire/snapshot.ts';
 import type { Clock } from '../../../seams/clock.ts';

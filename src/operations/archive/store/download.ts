@@ -1,6 +1,6 @@
 import type { SnapshotSink } from '../../../base/model/records.ts';
 import { ZXID_NONE } from '../../../base/model/zxid.ts';
-import { asError } from '../../../base/util/assert.ts';
+import { asError } from '../../../base/util/exceptions.ts';
 import { SnapshotFileReader } from '../../../io/wire/snapshot.ts';
 import type { StoreClient } from './store-client.ts';
 

@@ -1,4 +1,4 @@
-import { asError } from '../../../base/util/assert.ts';
+import { asError } from '../../../base/util/exceptions.ts';
 import { backupsAmong, parseBackupName } from './backup-names.ts';
 import type { StoreClient } from './store-client.ts';
 

@@ -1,6 +1,6 @@
 import type { BackupStore } from '../../../api/backups.ts';
 import { ZabError } from '../../../base/model/errors.ts';
-import { serviceFailureOf } from '../../../base/util/exceptions.ts';
+import { isError, serviceFailureOf } from '../../../base/util/exceptions.ts';
 import { LogThrottle } from '../../../base/util/log-throttle.ts';
 import { Timer } from '../../../io/async/timer.ts';
 import { abortable, sleep } from '../../../io/async/waits.ts';
@@ -33,7 +33,7 @@ type Content = AsyncIterable<Uint8Array> & { destroy?(): void; on?(event: 'error
 function explained(error: unknown): Error {
   if (error instanceof ZabError) return error;
   const message = serviceFailureOf(error);
-  return error instanceof Error && error.message === message ? error : new Error(message, { cause: error });
+  return isError(error) && error.message === message ? error : new Error(message, { cause: error });
 }
 
 /** The only caller of a store's methods. Every call has a timeout, and rejects with ABORTED when `signal` aborts. */

@@ -1,4 +1,4 @@
-import { asError } from '../../../base/util/assert.ts';
+import { asError } from '../../../base/util/exceptions.ts';
 
 type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 type Next = IteratorResult<Uint8Array, undefined>;
