@@ -2,7 +2,7 @@ import type { EnsembleNodeOptions } from './ensemble-node-options.ts';
 import type { ServerSpec } from './members.ts';
 
 /**
- * Not part of the public API. The options that a joining server takes from the ensemble.
+ * The options that a joining server takes from the ensemble.
  *
  * @internal
  */
@@ -10,7 +10,7 @@ export type DiscoveredOptions =
   'id' | 'servers' | 'configVersion' | 'reconfigEnabled' | 'standalone' | 'standaloneEnabled' | 'election';
 
 /**
- * Not part of the public API: use `JoinOptions`, which includes these options.
+ * Use `JoinOptions`, which includes these options.
  *
  * @internal
  */

@@ -129,7 +129,7 @@ const withSlashes = (path: string): string =>
   process.platform === 'win32' && typeof path === 'string' ? path.replaceAll('\\', '/') : path;
 
 /**
- * Not part of the public API. The options of the archive functions that the Node.js host supplies.
+ * The options of the archive functions that the Node.js host supplies.
  *
  * @internal
  */

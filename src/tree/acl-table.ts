@@ -38,8 +38,8 @@ const frozenCopy = (acl: readonly Acl[]): readonly Acl[] =>
   Object.freeze(acl.map(({ perms, scheme, id }) => Object.freeze({ perms, scheme, id: unsliced(id) })));
 
 /**
- * Not part of the public API. Assigns each distinct ACL a small number and counts the znodes that use it. Numbers are
- * never reused, because a fuzzy snapshot can hold znodes whose list is newer than its table.
+ * Assigns each distinct ACL a small number and counts the znodes that use it. Numbers are never reused, because a fuzzy
+ * snapshot can hold znodes whose list is newer than its table.
  * @internal
  */
 export class AclTable {

@@ -87,7 +87,7 @@ export class NodeDigester {
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
 /**
- * Not part of the public API. A sum modulo 2^64 of unsigned 32-bit numbers.
+ * A sum modulo 2^64 of unsigned 32-bit numbers.
  * @internal
  */
 export class Sum64 {

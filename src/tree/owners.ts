@@ -6,7 +6,7 @@ import { SlotSet, type Slots } from './store/slot-set.ts';
 import type { ZnodeTable } from './store/znode-table.ts';
 
 /**
- * Not part of the public API. Tracks which znodes (by slot) belong to a session, are containers or have a TTL.
+ * Tracks which znodes (by slot) belong to a session, are containers or have a TTL.
  * @internal
  */
 export class Owners {

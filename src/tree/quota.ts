@@ -39,7 +39,7 @@ function formatFields(fields: QuotaFields): Octets {
 }
 
 /**
- * Not part of the public API. A quota and its usage. A limit of -1 means unlimited.
+ * A quota and its usage. A limit of -1 means unlimited.
  * @internal
  */
 export interface QuotaUse {
@@ -51,7 +51,7 @@ export interface QuotaUse {
 }
 
 /**
- * Not part of the public API. Maintains quota stats in a table and checks changes against hard limits.
+ * Maintains quota stats in a table and checks changes against hard limits.
  * @internal
  */
 export class Quotas {

@@ -4,9 +4,8 @@ import type { ZnodeTable } from './store/znode-table.ts';
 import { hasSameData, isSame } from './tree-diff.ts';
 
 /**
- * Not part of the public API. Compares a tree with its replacement, one znode at a time while the replacement is loaded
- * and catches up, so that nothing waits for the comparison when the new tree becomes visible. The old tree must not
- * change in the meantime.
+ * Compares a tree with its replacement, one znode at a time while the replacement is loaded and catches up, so that
+ * nothing waits for the comparison when the new tree becomes visible. The old tree must not change in the meantime.
  * @internal
  */
 export class TreeComparison {

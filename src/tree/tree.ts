@@ -58,8 +58,8 @@ import type { ZnodeData } from './znode-data.ts';
  */
 
 /**
- * Not part of the public API. The result of one part of a multi (docs/internals/protocol/client-port.md#multi). `type`
- * is `Op.error`, or one of `Op.create`, `create2`, `delete`, `setData` and `check`.
+ * The result of one part of a multi (docs/internals/protocol/client-port.md#multi). `type` is `Op.error`, or one of
+ * `Op.create`, `create2`, `delete`, `setData` and `check`.
  * @internal
  */
 export interface OpResult {
@@ -70,9 +70,9 @@ export interface OpResult {
 }
 
 /**
- * Not part of the public API. The result of applying a transaction. `path` is the znode's (with its sequence number),
- * and `stat` is its Stat right after a create, setData or setACL. A multi has `results`, even when it failed; `err` is
- * then the first error among them.
+ * The result of applying a transaction. `path` is the znode's (with its sequence number), and `stat` is its Stat right
+ * after a create, setData or setACL. A multi has `results`, even when it failed; `err` is then the first error among
+ * them.
  * @internal
  */
 export interface TxnResult {
@@ -83,20 +83,14 @@ export interface TxnResult {
   readonly results: readonly OpResult[] | null;
 }
 
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface SessionInfo {
   readonly id: Long;
   /** ms */
   readonly timeout: number;
 }
 
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface TreeOptions {
   /**
    * Whether to maintain the tree's digest (docs/internals/protocol/transactions.md#digest).
@@ -116,9 +110,8 @@ export interface TreeOptions {
 }
 
 /**
- * Not part of the public API. Called for each change as it is applied, in ZooKeeper's order
- * (docs/internals/protocol/watches.md). Must not throw or change the tree. `path` is "/" for the root; `acl` is the
- * znode's.
+ * Called for each change as it is applied, in ZooKeeper's order (docs/internals/protocol/watches.md). Must not throw or
+ * change the tree. `path` is "/" for the root; `acl` is the znode's.
  * @internal
  */
 export type TreeListener = (type: EventTypeCode, path: string, zxid: Long, acl: readonly Acl[]) => void;
@@ -139,9 +132,9 @@ export interface ZnodeWrite {
 const sizeOf = (data: Octets | null): number => (data === null ? 0 : data.length);
 
 /**
- * Not part of the public API. The replicated state: znodes, sessions and ACLs (docs/internals/protocol/znodes.md).
- * Everything is synchronous. Only {@link apply} changes it. It never rejects a transaction, and replay is idempotent:
- * replaying the log over a fuzzy snapshot gives exactly the tree that the log alone gives, including Stat fields.
+ * The replicated state: znodes, sessions and ACLs (docs/internals/protocol/znodes.md). Everything is synchronous. Only
+ * {@link apply} changes it. It never rejects a transaction, and replay is idempotent: replaying the log over a fuzzy
+ * snapshot gives exactly the tree that the log alone gives, including Stat fields.
  * @internal
  */
 export class ZnodeTree {

@@ -37,13 +37,13 @@ export class ZnodeData {
   #bytes: Uint8Array | null | undefined;
 
   /**
-   * Not part of the public API. `octets` is the data as a byte string, or null for a znode without data. The stat words
-   * are in `words` at `at`; with `AS_CREATED`, only the zxid and the time of the creation are.
+   * `octets` is the data as a byte string, or null for a znode without data. The stat words are in `words` at `at`;
+   * with `AS_CREATED`, only the zxid and the time of the creation are.
    * @internal
    */
   constructor(
     /**
-     * Not part of the public API. The data as a byte string; use `data` or `text()`.
+     * The data as a byte string; use `data` or `text()`.
      * @internal
      */
     readonly octets: Octets | null,
@@ -63,7 +63,7 @@ export class ZnodeData {
   }
 
   /**
-   * Not part of the public API. Wraps the data and Stat that a server sent.
+   * Wraps the data and Stat that a server sent.
    * @internal
    */
   static of(octets: Octets | null, stat: Stat): ZnodeData {

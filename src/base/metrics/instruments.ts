@@ -14,7 +14,7 @@ export class MetricCounter {
 }
 
 /**
- * Not part of the public API. The count, sum and extremes of a series of values.
+ * The count, sum and extremes of a series of values.
  * @internal
  */
 export class Summary {

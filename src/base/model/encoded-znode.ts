@@ -9,8 +9,8 @@ export const STAT_BYTES = 68;
 const SLASH = 0x2f;
 
 /**
- * Not part of the public API. A view of a znode's bytes in a snapshot. A large tree loads most znodes directly from
- * these bytes, which allocates no strings or objects. One instance is reused for many znodes.
+ * A view of a znode's bytes in a snapshot. A large tree loads most znodes directly from these bytes, which allocates no
+ * strings or objects. One instance is reused for many znodes.
  * @internal
  */
 export class EncodedZnode {

@@ -170,10 +170,7 @@ export interface Request {
 
 // ---- transactions: the results of requests. Applying one is idempotent ----
 
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface TxnHeader {
   /** The requesting session. */
   readonly clientId: Long;
@@ -185,10 +182,7 @@ export interface TxnHeader {
   readonly type: number;
 }
 
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface CreateTxn {
   readonly type: typeof Op.create | typeof Op.create2 | typeof Op.createContainer | typeof Op.createTtl;
   readonly path: string;
@@ -200,16 +194,13 @@ export interface CreateTxn {
   /** In ms; only with `Op.createTtl`. */
   readonly ttl: number;
 }
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface DeleteTxn {
   readonly type: typeof Op.delete | typeof Op.deleteContainer;
   readonly path: string;
 }
 /**
- * Not part of the public API. With `Op.reconfig`, the data is the new text of /zookeeper/config.
+ * With `Op.reconfig`, the data is the new text of /zookeeper/config.
  * @internal
  */
 export interface SetDataTxn {
@@ -219,62 +210,44 @@ export interface SetDataTxn {
   /** The new version. */
   readonly version: number;
 }
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface SetAclTxn {
   readonly type: typeof Op.setAcl;
   readonly path: string;
   readonly acl: readonly Acl[];
   readonly version: number;
 }
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface CheckTxn {
   readonly type: typeof Op.check;
   readonly path: string;
   readonly version: number;
 }
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface MultiTxn {
   readonly type: typeof Op.multi;
   readonly txns: readonly TxnBody[];
 }
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface CreateSessionTxn {
   readonly type: typeof Op.createSession;
   readonly timeout: number;
 }
 /**
- * Not part of the public API. `paths` are the ephemerals to delete, null in old logs.
+ * `paths` are the ephemerals to delete, null in old logs.
  * @internal
  */
 export interface CloseSessionTxn {
   readonly type: typeof Op.closeSession;
   readonly paths: readonly string[] | null;
 }
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface ErrorTxn {
   readonly type: typeof Op.error;
   readonly err: number;
 }
 
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export type TxnBody =
   CreateTxn | DeleteTxn | SetDataTxn | SetAclTxn | CheckTxn | MultiTxn | CreateSessionTxn | CloseSessionTxn | ErrorTxn;
 
@@ -284,10 +257,7 @@ export interface TxnDigest {
   readonly value: Long;
 }
 
-/**
- * Not part of the public API.
- * @internal
- */
+/** @internal */
 export interface Txn {
   readonly header: TxnHeader;
   readonly body: TxnBody;

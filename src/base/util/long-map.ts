@@ -2,8 +2,8 @@ import type Long from 'long';
 import { SteadyMap } from './steady-map.ts';
 
 /**
- * Not part of the public API. A map keyed by a 64-bit value (session ids), using its two halves, so that a lookup
- * allocates no key object or string.
+ * A map keyed by a 64-bit value (session ids), using its two halves, so that a lookup allocates no key object or
+ * string.
  * @internal
  */
 export class LongMap<V extends NonNullable<unknown>> {

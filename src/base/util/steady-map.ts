@@ -34,10 +34,10 @@ interface SteadyMapOptions {
 }
 
 /**
- * Not part of the public API. A `Map`, with the same order and live iteration, for a large table in which one key can
- * come and go. V8 leaves a deleted entry in its hash chain until the table is full, so each miss of such a key would walk
- * all its earlier entries. Here a deleted key keeps a vacant entry, which it uses again. At most a quarter as many
- * entries are vacant as are in use.
+ * A `Map`, with the same order and live iteration, for a large table in which one key can come and go. V8 leaves a
+ * deleted entry in its hash chain until the table is full, so each miss of such a key would walk all its earlier
+ * entries. Here a deleted key keeps a vacant entry, which it uses again. At most a quarter as many entries are vacant
+ * as are in use.
  * @internal
  */
 export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
@@ -153,7 +153,7 @@ export class SteadyMap<Key, Value extends NonNullable<unknown> | null> {
 }
 
 /**
- * Not part of the public API. The `Set` that corresponds to a {@link SteadyMap}.
+ * The `Set` that corresponds to a {@link SteadyMap}.
  * @internal
  */
 export class SteadySet<Key> {

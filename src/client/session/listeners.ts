@@ -4,8 +4,8 @@ import type { Logger } from '../../seams/logger.ts';
 import { defaultLogger } from './logging.ts';
 
 /**
- * Not part of the public API. Receives the errors of application listeners. `listener` identifies the listener, for
- * example `event state` or `watch /config`.
+ * Receives the errors of application listeners. `listener` identifies the listener, for example `event state` or `watch
+ * /config`.
  *
  * @internal
  */
@@ -43,7 +43,7 @@ export function callListener(call: () => unknown, failed: (error: unknown) => vo
 }
 
 /**
- * Not part of the public API. The event with which a {@link GuardedEmitter} reports listener errors.
+ * The event with which a {@link GuardedEmitter} reports listener errors.
  *
  * @internal
  */
@@ -51,23 +51,14 @@ interface GuardedEvents {
   listenerError: [error: unknown, listener: string];
 }
 
-/**
- * Not part of the public API.
- *
- * @internal
- */
+/** @internal */
 type Name<Events extends object> = EventEmitter.EventNames<Events>;
-/**
- * Not part of the public API.
- *
- * @internal
- */
+/** @internal */
 type Listener<Events extends object, Event extends Name<Events>> = EventEmitter.EventListener<Events, Event>;
 
 /**
- * Not part of the public API. An emitter that isolates listener errors. If a listener throws or its promise rejects,
- * the error goes to the `listenerError` listeners, or to the fallback handler if there are none. The other listeners
- * are still called.
+ * An emitter that isolates listener errors. If a listener throws or its promise rejects, the error goes to the
+ * `listenerError` listeners, or to the fallback handler if there are none. The other listeners are still called.
  *
  * @internal
  */
@@ -84,7 +75,7 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
   }
 
   /**
-   * Not part of the public API. Reports a listener error to the application.
+   * Reports a listener error to the application.
    *
    * @internal
    */

@@ -47,7 +47,7 @@ function undefinedIfValid(path: string): undefined {
 }
 
 /**
- * Not part of the public API. Read access to a tree that can be replaced as a whole.
+ * Read access to a tree that can be replaced as a whole.
  *
  * @internal
  */

@@ -8,7 +8,7 @@ import { type Directives, quote, readDirectives, SaslError, writeDirectives } fr
 export type SaslUsers = ReadonlyMap<string, string>;
 
 /**
- * Not part of the public API. The password of each user, or several that are all accepted.
+ * The password of each user, or several that are all accepted.
  *
  * @internal
  */

@@ -27,7 +27,7 @@ export const noSaslRequest = (auth: QuorumAuth): string =>
   isOfFleet(auth) ? 'it closed the connection before it had authenticated' : NOT_AUTHENTICATED;
 
 /**
- * Not part of the public API. The SASL settings with which servers authenticate to each other.
+ * The SASL settings with which servers authenticate to each other.
  *
  * @internal
  */

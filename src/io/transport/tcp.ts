@@ -38,7 +38,7 @@ import { TcpQuorumLink } from './tcp-quorum.ts';
 const MAX_TRANSACTION_BYTES = 0x10000000;
 
 /**
- * Not part of the public API. The options of the runtime-independent TCP transport.
+ * The options of the runtime-independent TCP transport.
  *
  * @internal
  */

@@ -22,8 +22,7 @@ import { directSocket, readingDirectly, withDirectReads } from './direct-reads.t
 import { listenOptions } from './listen-options.ts';
 
 /**
- * Not part of the public API. The signature of `dns.lookup`, declared here so that the published types do not depend on
- * those of Node.js.
+ * The signature of `dns.lookup`, declared here so that the published types do not depend on those of Node.js.
  *
  * @internal
  */

@@ -1,5 +1,5 @@
 /**
- * Not part of the public API. A set of slots that the receiver only reads.
+ * A set of slots that the receiver only reads.
  * @internal
  */
 export interface Slots extends Iterable<number> {

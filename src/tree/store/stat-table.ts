@@ -12,7 +12,7 @@ export const BYTES_BELOW = STAT_WORDS + 3;
 const ROW_WORDS = STAT_WORDS + 5;
 
 /**
- * Not part of the public API. The Stat rows of znodes that have changed since their creation. Row 0 means none.
+ * The Stat rows of znodes that have changed since their creation. Row 0 means none.
  * @internal
  */
 export class StatTable {

@@ -59,10 +59,9 @@ ROW_OFFSETS[CRC] = 10;
 const rowOffset = (slot: number): number => (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
 
 /**
- * Not part of the public API. Stores the znodes: an index from path to slot, the paths and data, and rows of eleven
- * int32 words in pages that are allocated one at a time. Most znodes of a large tree are only created and read, so only
- * those that were changed, have an owner or had children also have a 20-word row for their Stat. Paths are in inner
- * form.
+ * Stores the znodes: an index from path to slot, the paths and data, and rows of eleven int32 words in pages that are
+ * allocated one at a time. Most znodes of a large tree are only created and read, so only those that were changed, have
+ * an owner or had children also have a 20-word row for their Stat. Paths are in inner form.
  * @internal
  */
 export class ZnodeTable {
@@ -506,7 +505,7 @@ const isAsCreated = ({
   ephemeralOwner.isZero();
 
 /**
- * Not part of the public API. A walk's position: the next znode. It survives changes to the table.
+ * A walk's position: the next znode. It survives changes to the table.
  * @internal
  */
 export class Walk {
