@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { createEnsembleNode } from 'zab-ensemble';
 import { freePortRanges } from './support/ports.ts';
 
@@ -48,9 +47,7 @@ async function parent(): Promise<void> {
   const secret = randomBytes(32).toString('hex');
   const directory = await mkdtemp(join(tmpdir(), 'zab-example-'));
   const children: ChildProcess[] = ['a', 'b', 'c'].map((name) =>
-    fork(fileURLToPath(import.meta.url), [
-      JSON.stringify({ dataDir: join(directory, name), discover, secret } satisfies Setup),
-    ]),
+    fork(import.meta.filename, [JSON.stringify({ dataDir: join(directory, name), discover, secret } satisfies Setup)]),
   );
   const exits = children.map((child) => once(child, 'exit'));
   await Promise.race([

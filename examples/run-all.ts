@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { bold, green, red } from './support/print.ts';
 
 /* `npm run examples`: runs every example in turn, and fails if one does. */
@@ -14,7 +14,7 @@ const EXAMPLES = [
   'fleet/replace-all.ts',
   'custom-transport/main.ts',
 ];
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 /** An example that hangs is ended after this many ms. */
 const LIMIT = 600_000;
 

@@ -1,5 +1,5 @@
 import { availableParallelism, devNull } from 'node:os';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { boundImports } from './support/bound-imports.ts';
 import { BriefReporter } from './support/brief-reporter.ts';
@@ -9,7 +9,7 @@ import { filesOf } from './support/projects.ts';
 import { SkipReporter } from './support/skip-reporter.ts';
 import { SlowFirst } from './support/slow-first.ts';
 
-const fromRoot = (path: string) => fileURLToPath(new URL(`../${path}`, import.meta.url));
+const fromRoot = (path: string) => join(import.meta.dirname, `../${path}`);
 
 /** Most files share workers, because loading and compiling the library again would take as long as their tests. */
 const SHARED = { isolate: false, setupFiles: ['test/support/shared-worker.ts'] };

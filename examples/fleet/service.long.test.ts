@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { expect, type TestContext, test } from 'vitest';
 import { freePortRanges, freePorts } from '../support/ports.ts';
@@ -18,7 +17,7 @@ async function startService({ onTestFinished }: TestContext, settings: NodeJS.Pr
   const root = mkdtempSync(join(tmpdir(), 'zab-service-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true, maxRetries: 5 }));
   const outfile = join(root, 'service.mjs');
-  const entryPoints = [fileURLToPath(new URL('./service.ts', import.meta.url))];
+  const entryPoints = [join(import.meta.dirname, 'service.ts')];
   await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node26', outfile });
   const env = { ...process.env, ...settings, DATA_DIR: join(root, 'data') };
   const instance = spawn(process.execPath, [outfile], { env, stdio: ['ignore', 'ignore', 'pipe'] });
@@ -82,17 +81,16 @@ test.concurrent('with BACKUP_DIR and an empty ENSEMBLE_ID, as in Compose, a flee
 
 /* Process 1 of a container ignores a signal without a handler. Any other process is killed by it, and has no code. */
 
-test.skipIf(process.platform === 'win32').concurrent(
-  'the service handles SIGTERM while it waits for the others',
-  async (context) => {
+test
+  .skipIf(process.platform === 'win32')
+  .concurrent('the service handles SIGTERM while it waits for the others', async (context) => {
     const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
     const instance = await startService(context, { DISCOVER, SECRET: 'example' });
     const exited = once(instance, 'exit');
     for await (const line of createInterface({ input: instance.stderr })) if (line.includes('waiting')) break;
     instance.kill('SIGTERM');
     expect(await exited).toEqual([0, null]);
-  },
-);
+  });
 
 /** Resolves once the service is handling the request, whose body is still to be sent. */
 async function beginPut(port: number) {
@@ -109,9 +107,9 @@ async function beginPut(port: number) {
 const serves = (port: number): Promise<boolean> =>
   fetch(`http://127.0.0.1:${port}/flags`, { method: 'HEAD' }).then(Boolean, () => false);
 
-test.skipIf(process.platform === 'win32').concurrent(
-  'a doubled SIGTERM ends it despite unused and stalled connections',
-  async (context) => {
+test
+  .skipIf(process.platform === 'win32')
+  .concurrent('a doubled SIGTERM ends it despite unused and stalled connections', async (context) => {
     const [port] = await freePorts(1);
     const instance = await startService(context, { SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}` });
     instance.stderr.resume();
@@ -127,12 +125,11 @@ test.skipIf(process.platform === 'win32').concurrent(
     instance.kill('SIGTERM');
     inFlight.finish();
     expect(await Promise.all([inFlight.status, stalled.status, exited])).toEqual([200, 'no response', [0, null]]);
-  },
-);
+  });
 
-test.skipIf(process.platform === 'win32').concurrent(
-  'a write without a quorum gets a response before the exit',
-  async (context) => {
+test
+  .skipIf(process.platform === 'win32')
+  .concurrent('a write without a quorum gets a response before the exit', async (context) => {
     const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
     const ports = await freePorts(3);
     const start = (port: number) =>
@@ -145,5 +142,4 @@ test.skipIf(process.platform === 'win32').concurrent(
     finish();
     instance.kill('SIGTERM');
     expect(await Promise.all([status, once(instance, 'exit')])).toEqual([503, [0, null]]);
-  },
-);
+  });

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { dim } from '../../examples/support/print.ts';
 import type { Result, Row, Settings } from './report.ts';
 import { spread } from './stats.ts';
@@ -41,7 +41,7 @@ type Pair = readonly [present: Result, earlier: Result];
 export async function compare(row: Row, given: Settings, folder: string, roundCount: number): Promise<void> {
   const settings = { ...given, isAlone: true };
   // Both builds are loaded through the hook, because it takes time too.
-  const options = [fileURLToPath(new URL('../..', import.meta.url)), folder].map(optionsFor);
+  const options = [join(import.meta.dirname, '../..'), folder].map(optionsFor);
   const { turns } = row;
   const rounds: Pair[][][] = [];
   for (let round = 0; round < roundCount; round++) {

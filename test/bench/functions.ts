@@ -1,10 +1,10 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { runChildSync } from '../support/children.ts';
 import { buildOptions } from './earlier.ts';
 import { type Result, type Row, tenths } from './report.ts';
 import { spread } from './stats.ts';
 
-const PROGRAM = fileURLToPath(new URL('functions-program.mjs', import.meta.url));
+const PROGRAM = join(import.meta.dirname, 'functions-program.mjs');
 
 const CASES = {
   map: 'map.update',

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { freePortRanges } from '../../examples/support/ports.ts';
 import { sendRequests } from '../support/busy-application.mjs';
 import { temporaryDirectory } from '../support/directories.ts';
@@ -9,7 +9,7 @@ import { buildOptions } from './earlier.ts';
 import { hundredths, type Result, type Row, tenths } from './report.ts';
 import { spread } from './stats.ts';
 
-const PROGRAM = fileURLToPath(new URL('host-program.mjs', import.meta.url));
+const PROGRAM = join(import.meta.dirname, 'host-program.mjs');
 /** V8 shrinks the heap of a new process during its first seconds, so an idle one is measured after as long a wait. */
 const IDLE_SECONDS = 10;
 

@@ -1,4 +1,4 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { runChild } from '../support/children.ts';
 import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import type { MapFigures } from './map-process.ts';
@@ -6,7 +6,7 @@ import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
 import { WARM } from './warm-up.ts';
 
-const PROGRAM = fileURLToPath(new URL('map-process.ts', import.meta.url));
+const PROGRAM = join(import.meta.dirname, 'map-process.ts');
 
 /** Runs in a fresh process, so that one size does not affect the heap or the optimised code of the next. */
 async function measure(folder: string, keys: number, source: string): Promise<MapFigures> {

@@ -1,11 +1,10 @@
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ask, modeOf } from '../compatibility/interop/apache.ts';
 import { RunningChild } from '../support/children.ts';
 import { eventually } from '../support/waiting.ts';
 import { buildOptions } from './earlier.ts';
 
-const PROGRAM = fileURLToPath(new URL('solo-program.mjs', import.meta.url));
+const PROGRAM = join(import.meta.dirname, 'solo-program.mjs');
 
 /** An application that hosts a standalone replica, in a process of its own. */
 export class SoloReplica {

@@ -1,10 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { runChildSync } from '../support/children.ts';
 import { has } from '../support/prerequisites.ts';
 
-export const root = fileURLToPath(new URL('../..', import.meta.url));
+export const root = join(import.meta.dirname, '../..');
 
 const GENERATED = /^(?:\.git|node_modules|dist|coverage|tmp|docs\/api)$|\.tgz$/;
 

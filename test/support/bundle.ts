@@ -3,7 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, type Plugin, transform } from 'esbuild';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const ROOT = join(import.meta.dirname, '../..');
 
 /** Inside the repository, so that the bundles can import its packages. */
 const BUNDLES = join(ROOT, 'tmp/bundles');
@@ -23,7 +23,7 @@ const threadScript: Plugin = {
   },
 };
 
-/** Keeps `import.meta.url` and the CommonJS files where they are in the source tree. */
+/** Keeps the locations in `import.meta` and the CommonJS files where they are in the source tree. */
 const sourceLocations: Plugin = {
   name: 'source locations',
   setup({ onLoad, onResolve }) {
@@ -33,8 +33,12 @@ const sourceLocations: Plugin = {
     }));
     onLoad({ filter: /\.ts$/ }, async ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      if (!source.includes('import.meta.url')) return undefined;
-      const define = { 'import.meta.url': JSON.stringify(pathToFileURL(path)) };
+      if (!source.includes('import.meta.')) return undefined;
+      const define = {
+        'import.meta.url': JSON.stringify(pathToFileURL(path)),
+        'import.meta.filename': JSON.stringify(path),
+        'import.meta.dirname': JSON.stringify(dirname(path)),
+      };
       return { contents: (await transform(source, { loader: 'ts', define })).code };
     });
   },

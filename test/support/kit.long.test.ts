@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { RpcChild, RunningChild, runChild, runChildSync } from './children.ts';
 import { temporaryDirectory } from './directories.ts';
@@ -54,7 +54,7 @@ describe('scopes', () => {
   });
 
   test('a program without Vitest cleans up when it fails', async () => {
-    const program = fileURLToPath(new URL('kit-program.ts', import.meta.url));
+    const program = join(import.meta.dirname, 'kit-program.ts');
     const { code, stdout } = await new RunningChild(NODE, ['--import', 'tsx', program]).ended();
     expect(stdout).toContain('zab-kit-');
     expect([code, existsSync(stdout.trim())]).toEqual([1, false]);

@@ -1,6 +1,5 @@
 import { chmodSync } from 'node:fs';
-import { delimiter, dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { delimiter, dirname, join } from 'node:path';
 import { provideRuntime } from '../system/platforms/smoke/runtimes.ts';
 import { runChildSync } from './children.ts';
 import { temporaryDirectory } from './directories.ts';
@@ -23,7 +22,7 @@ console.log(name);
 const [node] = command;
 const rest = args.filter((arg) => !['--long', '--runtime'].includes(arg));
 if (args.includes('--runtime')) rest.push('--project=long', '--project=isolated', ...RUNTIME);
-const cwd = fileURLToPath(new URL('../..', import.meta.url));
+const cwd = join(import.meta.dirname, '../..');
 process.exitCode =
   runChildSync('npm', ['run', script, '--', ...rest], {
     cwd,

@@ -1,7 +1,6 @@
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { RunningChild } from '../../support/children.ts';
 import { currentScope } from '../../support/scope.ts';
 import { eventually } from '../../support/waiting.ts';
@@ -58,7 +57,7 @@ export interface ApacheOptions {
 export const QUICK_START: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
 /** The server's classes, already parsed, for a cheaper start. Java ignores it if it is missing or stale. */
-export const CLASS_ARCHIVE: string = fileURLToPath(new URL('../../../tmp/zookeeper.jsa', import.meta.url));
+export const CLASS_ARCHIVE: string = join(import.meta.dirname, '../../../tmp/zookeeper.jsa');
 
 const JARS = '/usr/share/java';
 const PACKAGES: Readonly<Record<string, string>> = {

@@ -1,6 +1,5 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
@@ -36,7 +35,7 @@ afterAll(async () => {
 const java = (...flags: string[]): ProcessDriver =>
   new ProcessDriver('java', 'java', [...JAVA_FLAGS, ...flags, '-cp', `${dir}:${apacheClassPath}`, 'Driver']);
 
-const KAZOO = fileURLToPath(new URL('matrix/drivers/kazoo_driver.py', import.meta.url));
+const KAZOO = join(import.meta.dirname, 'matrix/drivers/kazoo_driver.py');
 
 test.each([
   ['java', () => java(`-Djava.security.auth.login.config=${jaas}`)],

@@ -1,6 +1,6 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 
-const store = (name: string): string => fileURLToPath(new URL(`../vectors/stores/${name}`, import.meta.url));
+const store = (name: string): string => join(import.meta.dirname, `../vectors/stores/${name}`);
 
 /** Stores for TLS between servers on this machine, as lines of `zoo.cfg`. */
 export const QUORUM_STORES = {

@@ -1,12 +1,11 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
 import { runChildSync } from '../../support/children.ts';
 import { TOO_OLD } from '../releases/releases.ts';
 
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
+const ROOT = join(import.meta.dirname, '../../..');
 
 /** Builds the source of a commit below `folder`, and loads these entry points of it as one module. */
 export async function buildRelease<Exports = typeof import('zab-ensemble')>(

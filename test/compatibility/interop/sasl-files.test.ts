@@ -1,6 +1,5 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { Err } from '../../../src/base/model/codes.ts';
@@ -33,7 +32,7 @@ function java(login: Login, name: string): ProcessDriver {
 }
 
 function kazoo(login: Login): ProcessDriver {
-  const driver = fileURLToPath(new URL('matrix/drivers/kazoo_driver.py', import.meta.url));
+  const driver = join(import.meta.dirname, 'matrix/drivers/kazoo_driver.py');
   return new ProcessDriver(
     'kazoo',
     '/usr/bin/python3',

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { connect, type TlsClientOptions, ZabError } from '../../../src/index.ts';
 import { some } from '../../support/thorough.ts';
@@ -14,7 +13,7 @@ import { Seats } from './seats.ts';
 
 /* The same files start either kind of server, and the same clients get in. */
 
-const store = (name: string): string => fileURLToPath(new URL(`../vectors/stores/${name}`, import.meta.url));
+const store = (name: string): string => join(import.meta.dirname, `../vectors/stores/${name}`);
 const read = (name: string): string => readFileSync(store(name), 'utf8');
 const PASSWORD = 'secret';
 

@@ -1,4 +1,4 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, memoryStorage } from '../../../src/index.ts';
@@ -101,7 +101,7 @@ test.each([
 );
 
 const python = (...args: string[]) =>
-  runChild('/usr/bin/python3', [fileURLToPath(new URL('tls_client.py', import.meta.url)), String(port), ca, ...args]);
+  runChild('/usr/bin/python3', [join(import.meta.dirname, 'tls_client.py'), String(port), ca, ...args]);
 
 test('kazoo', async () => {
   expect((await python(files.good)).stdout).toBe('over TLS\n');

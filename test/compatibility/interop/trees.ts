@@ -1,4 +1,4 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { expect } from 'vitest';
 import { runChild } from '../../support/children.ts';
 import { eventually } from '../../support/waiting.ts';
@@ -16,7 +16,7 @@ interface Server {
 
 /** Runs a script of this folder; gives what it prints. */
 export async function python(script: string, ...args: string[]): Promise<string> {
-  const { stdout } = await runChild('/usr/bin/python3', [fileURLToPath(new URL(script, import.meta.url)), ...args]);
+  const { stdout } = await runChild('/usr/bin/python3', [join(import.meta.dirname, script), ...args]);
   return stdout;
 }
 

@@ -1,10 +1,10 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { CHEAP_COMPILER } from '../../support/node-options.ts';
 import { STABLE_INTEROP } from '../../support/projects.ts';
 import { SlowFirst } from '../../support/slow-first.ts';
 
-const fromRoot = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+const fromRoot = (path: string) => join(import.meta.dirname, `../../../${path}`);
 
 /**
  * What needs Debian's packages of Apache ZooKeeper and its clients. Three files at a time keep two cores busy: each

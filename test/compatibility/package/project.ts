@@ -1,10 +1,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { runChildSync } from '../../support/children.ts';
 
 /** The repository. */
-export const root = fileURLToPath(new URL('../../..', import.meta.url));
+export const root = join(import.meta.dirname, '../../..');
 
 /** Runs a command to its end and returns what it printed; an error when it fails. */
 export function run(cwd: string, command: string, ...args: string[]): string {

@@ -1,7 +1,5 @@
-import { fileURLToPath } from 'node:url';
-
 /** This folder has the archives of every release, under the name of its commit. */
-export const releases = fileURLToPath(new URL('.', import.meta.url));
+export const releases = import.meta.dirname;
 
 /** This version runs beside that release, and runs the programs of its tutorial. */
 export const PREVIOUS = { version: '0.8.0', commit: 'dbb94588' };

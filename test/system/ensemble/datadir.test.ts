@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
 import {
   type Acl,
@@ -17,7 +16,7 @@ import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 
-const vectors = fileURLToPath(new URL('../../compatibility/vectors/datadir/', import.meta.url));
+const vectors = join(import.meta.dirname, '../../compatibility/vectors/datadir/');
 
 interface ExpectedNode {
   data: string | null;

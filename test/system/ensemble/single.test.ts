@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import {
@@ -246,7 +245,7 @@ test('without extended types there are no znodes with a TTL', async () => {
 
 test('a process that started a node and stopped it exits by itself', async () => {
   const [{ quorumPort, electionPort }] = await loopbackServers(1);
-  const script = fileURLToPath(new URL('children/solo.ts', import.meta.url));
+  const script = join(import.meta.dirname, 'children/solo.ts');
   const child = new RunningChild(process.execPath, [
     '--import',
     'tsx',

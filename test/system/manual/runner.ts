@@ -1,6 +1,5 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
 import ts from 'typescript';
 import { freePorts } from '../../../examples/support/ports.ts';
@@ -28,7 +27,7 @@ const STAND_INS: readonly (readonly [RegExp, string])[] = [
 const PACKAGES = ['pino', 'prom-client', 'underscore', 'zod'];
 const TIMEOUT = 120_000;
 
-const fromRoot = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+const fromRoot = (path: string): string => join(import.meta.dirname, `../../../${path}`);
 
 /** Why an example must not be started: it names an address or a directory that is not the test's. */
 export function foreignAddresses(code: string): string[] {

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
@@ -11,7 +10,7 @@ import { InstanceProcess } from '../../unit/operations/fleet/instance-process.ts
 import { Cgroup } from './cgroup.ts';
 import type { Commands } from './instance.ts';
 
-const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
+const pathOf = (relative: string): string => join(import.meta.dirname, relative);
 // The thread's file lies next to the program, as in the package. A compiler in the process would distort its memory.
 const outdir = pathOf('../../../tmp/bundles/limits');
 await build({

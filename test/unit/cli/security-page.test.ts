@@ -1,6 +1,5 @@
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { RunningChild } from '../../support/children.ts';
@@ -10,7 +9,7 @@ import { COMMAND } from './server-process.ts';
 
 /* The commands of docs/zookeeper/security.md do what the page says, on ports that are free. */
 
-const fromRoot = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+const fromRoot = (path: string): string => join(import.meta.dirname, `../../../${path}`);
 const page = readFileSync(fromRoot('docs/zookeeper/security.md'), 'utf8');
 const chapter = /^## Three servers over TLS$([\s\S]+?)^## /m.exec(page)![1];
 const commands = [...chapter.matchAll(/^```sh\n([\s\S]+?)^```$/gm)].map(([, command]) => command);

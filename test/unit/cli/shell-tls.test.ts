@@ -1,15 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, memoryStorage } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { shell } from './shell-rig.ts';
 
-const store = (name: string): string =>
-  fileURLToPath(new URL(`../../compatibility/vectors/stores/${name}`, import.meta.url));
+const store = (name: string): string => join(import.meta.dirname, `../../compatibility/vectors/stores/${name}`);
 
 test('the shell connects over TLS, with files of each kind', async () => {
   const [secureClientPort] = await freePorts(1);

@@ -1,9 +1,9 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runChild } from '../../support/children.ts';
 import { fixedRuns } from './fixed-runs.ts';
 
-const PRINT = fileURLToPath(new URL('print-fixed-runs.ts', import.meta.url));
+const PRINT = join(import.meta.dirname, 'print-fixed-runs.ts');
 const runs = fixedRuns();
 
 /*

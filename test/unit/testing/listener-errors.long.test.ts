@@ -1,6 +1,5 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { createTestEnsemble } from 'zab-ensemble/testing';
 import { bundle } from '../../support/bundle.ts';
@@ -9,7 +8,7 @@ import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
 import { afterFailure, KINDS } from './listener-program.ts';
 
-const VITEST = [fileURLToPath(new URL('../../../node_modules/vitest/vitest.mjs', import.meta.url)), 'run'];
+const VITEST = [join(import.meta.dirname, '../../../node_modules/vitest/vitest.mjs'), 'run'];
 const NODE_TEST = ['--test-reporter=tap', 'a.test.mjs'];
 
 /** Runs a test for each kind of listener. `ending` is its last statement. */

@@ -1,6 +1,5 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { RunningChild, runChild } from '../../../support/children.ts';
@@ -107,7 +106,7 @@ const steps = ({ lines }: Side): string[] => [
   'get',
 ];
 
-const source = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+const source = (name: string): string => join(import.meta.dirname, name);
 
 test('the Java admin client', async () => {
   const flags = [...JAVA_FLAGS, '-cp', apacheClassPath, source('Calls.java')];

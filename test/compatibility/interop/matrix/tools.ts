@@ -1,6 +1,5 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { runChildSync } from '../../../support/children.ts';
 import { apacheClassPath, QUICK_START, requirePackages } from '../apache.ts';
 import { type Driver, ProcessDriver } from './driver.ts';
@@ -8,7 +7,7 @@ import { OurDriver } from './our-driver.ts';
 
 /* Builds the drivers from their sources and starts them. */
 
-const source = (name: string): string => fileURLToPath(new URL(`drivers/${name}`, import.meta.url));
+const source = (name: string): string => join(import.meta.dirname, `drivers/${name}`);
 
 export const JAVA_FLAGS = ['-Xmx256m', ...QUICK_START];
 export const JAVAC_FLAGS = ['-nowarn', ...QUICK_START.map((flag) => `-J${flag}`)];

@@ -1,5 +1,5 @@
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { RpcChild, RunningChild } from '../../../support/children.ts';
 import { within } from '../../../support/waiting.ts';
 import type { Note } from '../load.ts';
@@ -54,7 +54,7 @@ class KazooClients implements ClientProcess {
   #calls = 0;
 
   constructor(take: (note: MoveNote) => void) {
-    const script = fileURLToPath(new URL('kazoo_clients.py', import.meta.url));
+    const script = join(import.meta.dirname, 'kazoo_clients.py');
     this.#child = new RunningChild('/usr/bin/python3', [script], {
       stdio: ['pipe', 'pipe', 'inherit'],
       diesWithParent: true,

@@ -1,5 +1,5 @@
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { RunningChild, runChildSync } from '../../../support/children.ts';
 import { apacheClassPath, requirePackages } from '../apache.ts';
@@ -18,7 +18,7 @@ const JARS = [
   'jackson-annotations.jar',
 ];
 const classPath = [apacheClassPath, ...JARS.map((jar) => `/usr/share/java/${jar}`)].join(':');
-const source = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+const source = (name: string): string => join(import.meta.dirname, name);
 
 /** A program that runs until its standard input ends. */
 export class Program {

@@ -1,5 +1,5 @@
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connect, type Session } from 'zab-ensemble';
 import { Queue, text } from 'zab-ensemble/recipes';
@@ -11,7 +11,7 @@ import { allServe, apacheAlone, type RunningEnsemble } from '../matrix/servers.t
 
 /* Our queue and kazoo's LockingQueue at one path of an Apache ZooKeeper server. */
 
-const SCRIPT = fileURLToPath(new URL('kazoo_queue.py', import.meta.url));
+const SCRIPT = join(import.meta.dirname, 'kazoo_queue.py');
 
 const dir = temporaryDirectory('queue');
 let ensemble: RunningEnsemble;

@@ -1,4 +1,4 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { connect, type Session, ZabError } from '../../../../src/index.ts';
 import { RunningChild } from '../../../support/children.ts';
@@ -87,7 +87,7 @@ test('ten thousand pipelined calls are batched and settle in order', async () =>
 
 test('a process exits when its session is closed, has expired, or was never opened', async () => {
   rig = await PortRig.start({ voters: 1 });
-  const script = fileURLToPath(new URL('leaves.ts', import.meta.url));
+  const script = join(import.meta.dirname, 'leaves.ts');
   const child = new RunningChild(process.execPath, ['--import', 'tsx', script, String(rig.port(1))], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

@@ -1,6 +1,5 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 
 /*
@@ -17,7 +16,7 @@ export const DIRECTORIES = [
 ];
 
 const vector = (name: string): Buffer =>
-  readFileSync(fileURLToPath(new URL(`../../../compatibility/vectors/datadir/${name}`, import.meta.url)));
+  readFileSync(join(import.meta.dirname, `../../../compatibility/vectors/datadir/${name}`));
 
 export interface DecodedRecord {
   readonly offset: number;

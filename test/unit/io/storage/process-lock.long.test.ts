@@ -1,6 +1,5 @@
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type LockTimes, takeLock } from '../../../../src/nodejs/disk/process-lock.ts';
@@ -10,7 +9,7 @@ import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 
-const HOLDER = fileURLToPath(new URL('lock-holder.ts', import.meta.url));
+const HOLDER = join(import.meta.dirname, 'lock-holder.ts');
 
 let folder = '';
 let path = '';

@@ -1,6 +1,5 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
@@ -12,7 +11,7 @@ import type { ProducerCommands } from './producer-program.ts';
 
 /* Real processes with small heaps. */
 
-const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
+const pathOf = (relative: string): string => join(import.meta.dirname, relative);
 // The thread's file lies next to the program, as in the package. A compiler in the thread would use up its heap.
 const outdir = pathOf('../../../../tmp/bundles/producer');
 await build({

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { certificateBlocks } from '../../../../src/base/util/pem.ts';
 import { readKeyStore, readTrustStore } from '../../../../src/io/tls/key-store.ts';
@@ -67,7 +67,7 @@ const chain = certificateBlocks(server);
 
 /** The server's key and chain in a store that `openssl pkcs12` exports with these options. */
 function exported(password: string, options: string): Buffer {
-  const pem = fileURLToPath(new URL('../../../compatibility/vectors/stores/server.pem', import.meta.url));
+  const pem = join(import.meta.dirname, '../../../compatibility/vectors/stores/server.pem');
   const args = ['pkcs12', '-export', '-in', pem, '-passout', `pass:${password}`, ...options.split(' ')];
   return Buffer.from(runChildSync('openssl', args, { encoding: 'hex' }).stdout, 'hex');
 }

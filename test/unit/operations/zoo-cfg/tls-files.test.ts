@@ -1,14 +1,12 @@
 import { copyFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { configFromZooCfg, type QuorumTlsOptions, type ZooCfgOptions } from '../../../../src/index.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 
 /* Keys for TLS in a configuration file, with the stores that test/compatibility/vectors/stores/make.sh makes. */
 
-const store = (name: string): string =>
-  fileURLToPath(new URL(`../../../compatibility/vectors/stores/${name}`, import.meta.url));
+const store = (name: string): string => join(import.meta.dirname, `../../../compatibility/vectors/stores/${name}`);
 
 let folder: string;
 beforeEach(async () => {

@@ -1,4 +1,4 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { RunningChild } from '../../../support/children.ts';
 
 /** Thousands of clients in a process of their own. */
@@ -11,7 +11,7 @@ export class Crowd {
 
   /** `ports` are those of the servers. */
   static async start(ports: readonly number[]): Promise<Crowd> {
-    const program = fileURLToPath(new URL('crowd-process.ts', import.meta.url));
+    const program = join(import.meta.dirname, 'crowd-process.ts');
     const child = new RunningChild(process.execPath, ['--import', 'tsx', program, JSON.stringify(ports)], {
       stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
     });

@@ -1,6 +1,5 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it, vi } from 'vitest';
 import type { TransportHarness } from '../../../../src/testing/conformance/transport/bench.ts';
 import { transportConformance } from '../../../../src/testing/conformance/transport/suite.ts';
@@ -12,7 +11,7 @@ import { runCase } from './contract.ts';
 import { tcpHarness } from './simulated-harnesses.ts';
 import { cases } from './skips-program.ts';
 
-const installed = (file: string): string => fileURLToPath(new URL(`../../../../node_modules/${file}`, import.meta.url));
+const installed = (file: string): string => join(import.meta.dirname, `../../../../node_modules/${file}`);
 
 /** Registers the cases as the manual says, runs Node.js with `args`, and returns the output. */
 async function outputOf(args: readonly string[], imports = ''): Promise<string> {
