@@ -16,8 +16,6 @@ export interface QueueEntry {
 /**
  * A kind of queue entry: the marker that precedes the number in its name, and the kinds that block it.
  *
- * Not part of the public API.
- *
  * @internal
  */
 export interface EntryKind {

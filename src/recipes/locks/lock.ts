@@ -10,8 +10,6 @@ import { type LockOptions, layoutOf, lockOptions, WaitQueue } from './wait-queue
 /**
  * A lock that is held by the head of a wait queue.
  *
- * Not part of the public API.
- *
  * @internal
  */
 export class QueuedLock extends Acquirable {

@@ -21,8 +21,6 @@ import { writeTicket } from './ticket-writes.ts';
 /**
  * Receives a function that describes what a call is waiting for, for its timeout error.
  *
- * Not part of the public API.
- *
  * @internal
  */
 export type Report = (cause: () => string) => void;

@@ -103,8 +103,6 @@ export type CallCounts = Partial<Record<CallKind, Partial<Record<CallOutcome, nu
 /**
  * All calls of the clients in a run, with their replies.
  *
- * Not part of the public API.
- *
  * @internal
  */
 export class CallHistory {
