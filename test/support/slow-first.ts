@@ -1,6 +1,6 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** The files that take minutes, in the order in which they start. */
+/** The costliest files, in the order in which they start. */
 export const SLOW: readonly string[] = [
   'test/compatibility/interop/rolling-upgrade.test.ts',
   'test/compatibility/interop/matrix/matrix.test.ts',
@@ -12,16 +12,22 @@ export const SLOW: readonly string[] = [
   'test/compatibility/interop/rolling-move.test.ts',
   'test/compatibility/interop/mixed-snap.test.ts',
   'test/compatibility/interop/rolling-security.test.ts',
+  'test/compatibility/package/git.thorough.test.ts',
+  'test/system/manual/deployment.thorough.test.ts',
+  'test/system/corruption/sweep.thorough.test.ts',
   'test/unit/recipes/runtime/rules.long.test.ts',
   'test/unit/recipes/runtime/capacity.long.test.ts',
   'test/unit/io/storage/crash.long.test.ts',
-  'test/compatibility/package/git.test.ts',
+  'test/system/manual/getting-started.test.ts',
   'test/system/manual/examples.test.ts',
   'test/system/manual/own-service.test.ts',
-  'test/system/manual/deployment.thorough.test.ts',
+  'test/compatibility/releases/recovery.long.test.ts',
+  'test/unit/operations/admin/page.long.test.ts',
+  'test/unit/operations/admin/page-changes.long.test.ts',
   'test/unit/testing/planted-bugs.long.test.ts',
-  'test/system/corruption/sweep.thorough.test.ts',
-  'test/simulation/mutants/hunt.long.test.ts',
+  'test/system/ensemble/lost-disks.test.ts',
+  'test/system/ensemble/shared-store.test.ts',
+  'test/system/ordinary-day/ordinary-day.long.test.ts',
 ];
 
 function rankOf(file: string): number {
