@@ -7,29 +7,32 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { build } from 'esbuild';
 import { expect, type TestContext, test } from 'vitest';
 import { freePortRanges, freePorts } from '../support/ports.ts';
 
 const BODY = '{"percent":1}';
 
-async function startService({ onTestFinished }: TestContext, settings: NodeJS.ProcessEnv) {
+/** The service runs as in its container, so it needs the built package. */
+function startService({ onTestFinished }: TestContext, settings: NodeJS.ProcessEnv) {
   const root = mkdtempSync(join(tmpdir(), 'zab-service-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true, maxRetries: 5 }));
-  const outfile = join(root, 'service.mjs');
-  const entryPoints = [join(import.meta.dirname, 'service.ts')];
-  await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node26', outfile });
   const env = { ...process.env, ...settings, DATA_DIR: join(root, 'data') };
-  const instance = spawn(process.execPath, [outfile], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const instance = spawn(process.execPath, [join(import.meta.dirname, 'service.ts')], {
+    env,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   onTestFinished(() => void instance.kill('SIGKILL'));
   return instance;
 }
 
 test.concurrent('the service stores concurrent first writes, and survives bad requests', async (context) => {
   const [port, metricsPort] = await freePorts(2);
-  (
-    await startService(context, { SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}`, METRICS_PORT: `${metricsPort}` })
-  ).stderr.resume();
+  startService(context, {
+    SINGLE: '1',
+    HOST: '127.0.0.1',
+    PORT: `${port}`,
+    METRICS_PORT: `${metricsPort}`,
+  }).stderr.resume();
   const url = `http://127.0.0.1:${port}`;
   await context.expect.poll(() => fetch(`${url}/flags`).then(({ status }) => status), { timeout: 30_000 }).toBe(200);
   expect((await fetch(`http://127.0.0.1:${metricsPort}/readyz`)).status).toBe(200);
@@ -57,14 +60,14 @@ test.concurrent('the service stores concurrent first writes, and survives bad re
 });
 
 test.concurrent('without DISCOVER the service does not start', async (context) => {
-  const instance = await startService(context, { HOST: '127.0.0.1', PORT: '0' });
+  const instance = startService(context, { HOST: '127.0.0.1', PORT: '0' });
   const [log, exit] = await Promise.all([text(instance.stderr), once(instance, 'exit')]);
   expect([log, exit]).toEqual([expect.stringContaining('option discover: is undefined'), [1, null]]);
 });
 
 test.concurrent('with ENSEMBLE_ID an empty instance waits for that ensemble', async (context) => {
   const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
-  const { stderr } = await startService(context, { DISCOVER, SECRET: 'example', ENSEMBLE_ID: '0123456789abcdef' });
+  const { stderr } = startService(context, { DISCOVER, SECRET: 'example', ENSEMBLE_ID: '0123456789abcdef' });
   let log = '';
   stderr.on('data', (chunk) => (log += chunk));
   await context.expect.poll(() => log, { timeout: 60_000 }).toContain('no instance of ensemble 0123456789abcdef');
@@ -75,7 +78,7 @@ test.concurrent('with BACKUP_DIR and an empty ENSEMBLE_ID, as in Compose, a flee
   context.onTestFinished(() => rmSync(BACKUP_DIR, { recursive: true, force: true, maxRetries: 5 }));
   const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
   const settings = { DISCOVER, SECRET: 'example', HOST: '127.0.0.1', PORT: '0', BACKUP_DIR, ENSEMBLE_ID: '' };
-  for (let i = 0; i < 3; i++) (await startService(context, settings)).stderr.resume();
+  for (let i = 0; i < 3; i++) startService(context, settings).stderr.resume();
   await context.expect.poll(() => readdirSync(BACKUP_DIR).join(), { timeout: 60_000 }).toContain('backup.flags.');
 });
 
@@ -85,7 +88,7 @@ test
   .skipIf(process.platform === 'win32')
   .concurrent('the service handles SIGTERM while it waits for the others', async (context) => {
     const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
-    const instance = await startService(context, { DISCOVER, SECRET: 'example' });
+    const instance = startService(context, { DISCOVER, SECRET: 'example' });
     const exited = once(instance, 'exit');
     for await (const line of createInterface({ input: instance.stderr })) if (line.includes('waiting')) break;
     instance.kill('SIGTERM');
@@ -111,7 +114,7 @@ test
   .skipIf(process.platform === 'win32')
   .concurrent('a doubled SIGTERM ends it despite unused and stalled connections', async (context) => {
     const [port] = await freePorts(1);
-    const instance = await startService(context, { SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}` });
+    const instance = startService(context, { SINGLE: '1', HOST: '127.0.0.1', PORT: `${port}` });
     instance.stderr.resume();
     await context.expect.poll(() => serves(port), { timeout: 60_000 }).toBe(true);
     await once(

@@ -8,6 +8,11 @@ const ROOT = join(import.meta.dirname, '../..');
 /** Inside the repository, so that the bundles can import its packages. */
 const BUNDLES = join(ROOT, 'tmp/bundles');
 
+/** An ES bundle of the source needs this banner, because node-forge is CommonJS and requires a built-in module. */
+export const WITH_REQUIRE = {
+  js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",
+};
+
 /** Resolves the import by which the library gets the script of a replica thread, and no other. */
 export const resolveThreadScript = (specifier: string, importer = ''): string | undefined =>
   specifier === '../package-files.ts' && importer.endsWith('replica-thread.ts')

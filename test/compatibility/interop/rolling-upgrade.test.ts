@@ -9,7 +9,7 @@ import { Counter, int, SharedMap } from '../../../src/recipes/index.ts';
 import { VERSION } from '../../../src/server/client-port/version.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { networkNamespace } from '../../support/namespace.ts';
-import { some } from '../../support/thorough.ts';
+import { IS_THOROUGH, some, thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { RollingFleet } from '../../unit/operations/fleet/rolling-fleet.ts';
 import { treeOf } from '../releases/release.ts';
@@ -29,7 +29,7 @@ let released: Version;
 
 beforeAll(async () => {
   released = (await buildRelease(folder, PREVIOUS.commit)).createEnsembleNode;
-  await buildRelease(folder, TOO_OLD.commit);
+  if (IS_THOROUGH) await buildRelease(folder, TOO_OLD.commit);
 });
 
 /**
@@ -155,15 +155,18 @@ describe.concurrent('a fleet of processes under load', () => {
   /** With backups, a status has further fields that the releases differ in. */
   const withBackups = () => ({ secret: OLD, backups: { to: temporaryDirectory('backups', { parent: folder }) } });
 
-  test(`refuses an instance of ${TOO_OLD.version}`, () => {
+  thorough(test)(`refuses an instance of ${TOO_OLD.version}`, () => {
     const options = withBackups();
     return RollingFleet.run(CURRENT, options, (fleet) => fleet.refuses(OLDER, options, REFUSAL));
   });
 
-  test(`a rollout from ${TOO_OLD.version} stops at its first instance, which says why, and can be undone`, () => {
-    const options = withBackups();
-    return RollingFleet.run(OLDER, options, (fleet) => fleet.isRefusedBy(CURRENT, options, REFUSAL, OLDER));
-  });
+  thorough(test)(
+    `a rollout from ${TOO_OLD.version} stops at its first instance, which says why, and can be undone`,
+    () => {
+      const options = withBackups();
+      return RollingFleet.run(OLDER, options, (fleet) => fleet.isRefusedBy(CURRENT, options, REFUSAL, OLDER));
+    },
+  );
 
   // The steps of docs/operations/upgrading.md#roll-back.
   test('upgrades and rolls back on kept disks, with its identity and its backups', () => {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { build, type Options } from 'tsup';
+import { WITH_REQUIRE } from '../../support/bundle.ts';
 import { removeDirectory, temporaryDirectory } from '../../support/directories.ts';
 import type { Mutant } from './mutant.ts';
 
@@ -77,6 +78,7 @@ export async function buildWith(
     dts: false,
     splitting: false,
     noExternal: [/.*/],
+    banner: WITH_REQUIRE,
     esbuildPlugins: [plant(changes)],
   });
   return { file: join(outDir, 'worker.js'), dispose: async () => removeDirectory(outDir) };

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { thorough } from '../../support/thorough.ts';
 import { mutated } from './build.ts';
 import { mutants } from './list.ts';
 import { unknownNames } from './unknown-names.ts';
@@ -22,7 +23,7 @@ describe('the list', () => {
   );
 
   // A mutant that throws a ReferenceError is killed for the wrong reason, or survives where the error is caught.
-  it('has no mutant that uses a name which its file lacks', () => {
+  thorough(it)('has no mutant that uses a name which its file lacks', () => {
     const files = new Set(mutants.map(({ file }) => file));
     const before = new Map([...files].map((file) => [file, unknownNames(readFileSync(file, 'utf8'))]));
     const stale = mutants.flatMap((mutant) =>

@@ -3,6 +3,7 @@ import { finale } from '../../../src/testing/explore/finale.ts';
 import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
 import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
 import { Packet } from '../../../src/zab/messages.ts';
+import { thorough } from '../../support/thorough.ts';
 import { bringLedBy3, create } from './kit.ts';
 
 const TIMEOUT = 600;
@@ -150,7 +151,7 @@ test('the timeout grows with the ephemerals of the largest session, whose close 
   expect(await stall()).toBeGreaterThan(epoch);
 });
 
-test('the timeout grows with the children of the largest parent, whose list blocks a leader', async () => {
+thorough(test)('the timeout grows with the children of the largest parent, whose list blocks a leader', async () => {
   const sim = simulation({ ensemble: { leaderTimeout: 50 } });
   await sim.start();
   const [leader, { epoch }] = [sim.leader!, sim.node(1)];

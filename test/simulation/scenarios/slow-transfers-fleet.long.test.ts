@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { createSimulation } from '../../../src/testing/simulator.ts';
-import { some } from '../../support/thorough.ts';
+import { some, thorough } from '../../support/thorough.ts';
 import { begin, create, isPacket } from './kit.ts';
 
 /* With a fleet's defaults, a snapshot of a minute outlasts initLimit and replaceAfter. */
@@ -45,11 +45,15 @@ async function expectOneSnapshot(sim, id) {
   expect(sim.now - began).toBeGreaterThan(SNAPSHOT_TIME);
 }
 
-test.each([
-  ['keeps its vote', 3, 3],
-  ['could be replaced by a spare', 4, 3],
-  ['could be removed', 5, 5],
-])('a voter that %s completes a slow snapshot', async (_name, servers, voters) => {
+test.each(
+  some(
+    [['could be replaced by a spare', 4, 3]],
+    [
+      ['keeps its vote', 3, 3],
+      ['could be removed', 5, 5],
+    ],
+  ),
+)('a voter that %s completes a slow snapshot', async (_name, servers, voters) => {
   const { sim, former } = await fleetOf(servers, voters);
   await expectOneSnapshot(sim, former);
   await finale(sim);
@@ -61,7 +65,7 @@ test.each(some([3], [5]))('a bare quorum of %i voters waits for a slow snapshot'
   await expectOneSnapshot(sim, former);
 });
 
-test('a new instance joins by a slow snapshot', async () => {
+thorough(test)('a new instance joins by a slow snapshot', async () => {
   const { sim, former } = await fleetOf(3, 3);
   sim.removeServer(former);
   await expectOneSnapshot(sim, sim.addServer().id);

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { SimulationOptions } from '../../../src/testing/simulation-options.ts';
 import { createSimulation, type Simulator } from '../../../src/testing/simulator.ts';
-import { seedCount } from '../../support/thorough.ts';
+import { seedCount, some } from '../../support/thorough.ts';
 
 /* Warnings are printed by default. What an operator does on purpose causes none, and a failure causes one. */
 
@@ -65,11 +65,15 @@ describe.each(SEEDS)('no warning is logged, seed %i', (seed) => {
     threadLatency: seed % 2 === 1 ? [0.05, 1] : undefined,
   } as const;
 
-  test.each([
-    [3, 3],
-    [5, 3],
-    [5, 5],
-  ])('in the life of a fleet of %i with %i voters', async (servers, voters) => {
+  test.each(
+    some(
+      [[3, 3]],
+      [
+        [5, 3],
+        [5, 5],
+      ],
+    ),
+  )('in the life of a fleet of %i with %i voters', async (servers, voters) => {
     const sim = simulation({ ...varied, servers, fleet: { voters } });
     await startApart(sim);
     await restartEach(sim);

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
+import { some } from '../../support/thorough.ts';
 import { within } from '../../support/waiting.ts';
 import { DiskRig } from './disk-rig.ts';
 
@@ -9,7 +10,7 @@ const INIT_LIMIT = 50;
 let rig: DiskRig;
 afterEach(() => rig?.close());
 
-test.each(['fast', 'basic'] as const)('repeated leader changes over TCP and files, %s election', async (election) => {
+test.each(some(['fast'], ['basic']))('repeated leader changes over TCP and files, %s election', async (election) => {
   rig = await DiskRig.create({
     voters: 3,
     observers: 1,

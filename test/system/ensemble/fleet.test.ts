@@ -21,6 +21,7 @@ import { fleetSockets } from '../../../src/operations/fleet/sockets.ts';
 import type { InstanceStatus } from '../../../src/operations/fleet/status.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { thorough } from '../../support/thorough.ts';
 import { waitReason } from '../../support/wait-reason.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
@@ -115,7 +116,7 @@ test('an instance with another secret or name neither joins nor bootstraps an en
   expect(member.members.servers).toHaveLength(1);
 });
 
-test('a client secret admits a client, which can neither join nor change the members', async () => {
+thorough(test)('a client secret admits a client, which can neither join nor change the members', async () => {
   const [ports, [clientPort]] = [await slots(2), await freePorts(1)];
   const [clientSecret, discover] = ['5f0c2b7e91d84a36', listOf([ports[0]])];
   const member = await start(0, { name: 'client', discover, voters: 1, clientPort, clientSecret });
@@ -203,7 +204,7 @@ test('instances of two ensembles with one name report each other', async () => {
   expect(await reported).toMatchObject({ code: 'FOREIGN', message: expect.stringContaining('two ensembles') });
 });
 
-test('the survivor of a lost majority is forced, and the fleet grows back around it', async () => {
+thorough(test)('the survivor of a lost majority is forced, and the fleet grows back around it', async () => {
   const ports = await slots(3);
   const options = { discover: listOf(ports) };
   const before = await Promise.all([0, 1, 2].map((i) => start(i, options)));

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { backup, createEnsembleNode, type EnsembleNode, restore } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { thorough } from '../../support/thorough.ts';
 
 /* Which directories can found a fleet, on real disks. */
 
@@ -69,7 +70,7 @@ test("a fleet takes a single server's data, and restarts", async () => {
   expect(dataOf(await Promise.all(['c', 'a', 'b'].map(start)))).toEqual(['a', 'a', 'a']);
 });
 
-test('one backup can be restored on several instances', async () => {
+thorough(test)('one backup can be restored on several instances', async () => {
   await restored('old', 'a', 'c');
   const nodes = await Promise.all(['a', 'b', 'c'].map(start));
   expect(dataOf(nodes)).toEqual(['old', 'old', 'old']);

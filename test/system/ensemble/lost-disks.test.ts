@@ -16,6 +16,7 @@ import { backupName, backupsAmong } from '../../../src/operations/archive/store/
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { afterTest } from '../../support/scope.ts';
+import { thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /* A fleet on real sockets and disks that loses two disks, and gets empty instances in their place. */
@@ -94,7 +95,7 @@ test.concurrent('the loss of the last disk leads to a restore, also with a threa
   expect(lines.filter((line) => line.includes('two ensembles'))).toEqual([]);
 });
 
-test.concurrent('restarted instances wait with ensembleId, and restore without it', async (context) => {
+thorough(test.concurrent)('restarted instances wait with ensembleId, and restore without it', async (context) => {
   const { start, empty, lines, ensembleId } = await fleetWithOneDisk(context, withBackups);
   await Promise.all(empty.map(({ stop }) => stop()));
   const pinned = [0, 1, 2].map((slot) => start(slot, `new${slot}`, { ensembleId }));
@@ -103,13 +104,13 @@ test.concurrent('restarted instances wait with ensembleId, and restore without i
   await expectData([0, 1, 2].map((slot) => start(slot, `new${slot}`)));
 });
 
-test.concurrent('the empty instances take the data that an operator has restored', async (context) => {
+thorough(test.concurrent)('the empty instances take the data that an operator has restored', async (context) => {
   const { root, start, survivor, empty } = await fleetWithOneDisk(context);
   await restore(survivor.dataDir, join(root, 'seed'), { fs: nodeFileSystem(), clock: systemClock() });
   await expectData([start(0, 'seed'), ...empty]);
 });
 
-test.concurrent.for([true, false])(
+thorough(test.concurrent.for([true, false]))(
   'a restored directory warns only of a later backup (later: %s)',
   async (isLater, context) => {
     const { root, start, empty, lines } = await fleetWithOneDisk(context, withBackups);

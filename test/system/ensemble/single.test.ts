@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import {
@@ -14,6 +15,7 @@ import {
   systemClock,
   ZabError,
 } from '../../../src/index.ts';
+import { bundle } from '../../support/bundle.ts';
 import { RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { within } from '../../support/waiting.ts';
@@ -245,15 +247,8 @@ test('without extended types there are no znodes with a TTL', async () => {
 
 test('a process that started a node and stopped it exits by itself', async () => {
   const [{ quorumPort, electionPort }] = await loopbackServers(1);
-  const script = join(import.meta.dirname, 'children/solo.ts');
-  const child = new RunningChild(process.execPath, [
-    '--import',
-    'tsx',
-    script,
-    folder,
-    String(quorumPort),
-    String(electionPort),
-  ]);
+  const script = fileURLToPath(await bundle(new URL('children/solo.ts', import.meta.url)));
+  const child = new RunningChild(process.execPath, [script, folder, String(quorumPort), String(electionPort)]);
   let stoppedAt = 0;
   child.process.stdout!.on('data', () => (stoppedAt = performance.now()));
   const { code } = await child.ended();

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { build } from 'tsup';
 import ts from 'typescript';
 import { freePorts } from '../../../examples/support/ports.ts';
+import { WITH_REQUIRE } from '../../support/bundle.ts';
 import { RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { IS_THOROUGH } from '../../support/thorough.ts';
@@ -74,9 +75,7 @@ export class Runner {
       target: 'node26',
       noExternal: [/^(?!node:)/],
       removeNodeProtocol: false,
-      banner: {
-        js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",
-      },
+      banner: WITH_REQUIRE,
       silent: true,
     });
   }

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { WITH_REQUIRE } from '../../support/bundle.ts';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
@@ -20,6 +21,7 @@ await build({
   platform: 'node',
   target: 'node26',
   format: 'esm',
+  banner: WITH_REQUIRE,
   outdir,
 });
 

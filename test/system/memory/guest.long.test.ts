@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { bundle } from '../../support/bundle.ts';
 import { sendRequests } from '../../support/busy-application.mjs';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { some } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { InstanceProcess } from '../../unit/operations/fleet/instance-process.ts';
 import type { Commands } from './instance.ts';
@@ -18,19 +19,19 @@ function start(container: number, heapLimit: number, options: object = {}, flags
   return new InstanceProcess<Commands>(command, { dataDir: temporaryDirectory('guest'), ...options });
 }
 
-test.each([
-  [{}, true],
-  [{ manageGc: false }, false],
-])('with %j, uploads force no collection, and large writes do: %s', async (options, collects) => {
-  const instance = start(128, 128, { heap: 60, ...options });
-  const port = await instance.call('serve');
-  const [, outcomes] = await Promise.all([sendRequests(port, 'uploads', 200), instance.call('smallWrites', 50)]);
-  expect([outcomes, (await instance.call('collector')).forced]).toEqual([{ done: 50 }, 0]);
-  await instance.call('overwrite', 20);
-  expect((await instance.call('collector')).forced > 0).toBe(collects);
-});
+test.each(some([[{}, true]], [[{ manageGc: false }, false]]))(
+  'with %j, uploads force no collection, and large writes do: %s',
+  async (options, collects) => {
+    const instance = start(128, 128, { heap: 60, ...options });
+    const port = await instance.call('serve');
+    const [, outcomes] = await Promise.all([sendRequests(port, 'uploads', 200), instance.call('smallWrites', 50)]);
+    expect([outcomes, (await instance.call('collector')).forced]).toEqual([{ done: 50 }, 0]);
+    await instance.call('overwrite', 20);
+    expect((await instance.call('collector')).forced > 0).toBe(collects);
+  },
+);
 
-test.each([true, false])('a flag of V8 is changed only under load (manageGc: %s)', async (manageGc) => {
+test.each(some([true], [false]))('a flag of V8 is changed only under load (manageGc: %s)', async (manageGc) => {
   const instance = start(512, 2048, { manageGc });
   await sendRequests(await instance.call('serve'), 'reports', 200);
   const idle = await instance.call('collector');

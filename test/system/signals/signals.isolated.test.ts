@@ -5,6 +5,7 @@ import { fleetOf } from '../../../src/operations/fleet/autopilot-service.ts';
 import { listFiles, readText } from '../../repo/files.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { THREAD_FIRST } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { ask } from '../../unit/operations/admin/http.ts';
 import { CONDITIONS } from './conditions.ts';
@@ -25,7 +26,7 @@ const splitsShown = ({ sim, running }: WatchedFleet, canMonitor = true) =>
     Promise.all(running.map(async ({ host }) => (await fleetOverview(host!, fleetOf(host!)!, canMonitor)).split)),
   );
 
-describe.runIf(has('promtool')).each([false, true])('thread: %s', (thread) => {
+describe.runIf(has('promtool')).each(THREAD_FIRST)('thread: %s', (thread) => {
   const threadLatency = thread ? ([0.5, 0.5] as const) : undefined;
 
   test.for(Object.entries(CONDITIONS))('%s', async ([, condition]) => {

@@ -15,6 +15,7 @@ import {
 } from '../../../src/index.ts';
 import { adler32 } from '../../../src/io/wire/adler32.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { thorough } from '../../support/thorough.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { decodedLogs, unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { run } from './in-process.ts';
@@ -93,7 +94,7 @@ async function write(
 }
 
 describe('an ensemble under load', () => {
-  it('is backed up and continues as another one, with every acknowledged write', async () => {
+  thorough(it)('is backed up and continues as another one, with every acknowledged write', async () => {
     const acknowledged: Acknowledged[] = [];
     const backups = join(folder, 'backups');
     await using old = await ensembleOf('old');

@@ -252,7 +252,7 @@ async function fleetWithMovedVote() {
   return { ports, instance, fleet, at };
 }
 
-test('a fleet starts again from an instance whose vote had moved', { timeout: LIMIT }, async () => {
+thorough(test)('a fleet starts again from an instance whose vote had moved', { timeout: LIMIT }, async () => {
   const { ports, instance, fleet, at } = await fleetWithMovedVote();
   const plan = await run('members', dataDirOf(at));
   const [now, then] = plan.stdout.split('With --force it restarts with only these members:');

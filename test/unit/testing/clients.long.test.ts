@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { thorough } from '../../support/thorough.ts';
 import { type ClientRun, clientRun, conclude } from './clients-rig.ts';
 
 /** Crashes, partitions, pauses and stops, one after the other. */
@@ -60,7 +61,7 @@ test('clients see no violation in a correct ensemble, whatever happens to its se
   expect(statistics.untold).toBeLessThan(statistics.committed / 100);
 });
 
-test('the same seed gives the same history, another seed another one', async () => {
+thorough(test)('the same seed gives the same history, another seed another one', async () => {
   const lines = async (seed: number): Promise<string[]> => {
     const run = clientRun(seed);
     await run.sim.start();

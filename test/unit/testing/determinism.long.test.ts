@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runChild } from '../../support/children.ts';
+import { thorough } from '../../support/thorough.ts';
 import { fixedRuns } from './fixed-runs.ts';
 
 const PRINT = join(import.meta.dirname, 'print-fixed-runs.ts');
@@ -27,7 +28,7 @@ test('the same seed gives the same run twice in a process, and other seeds give 
   expect(new Set(first.map((line) => line.split(' ')[2])).size).toBe(first.length);
 });
 
-test('the same seed gives the same run in a fresh process, in another time zone and locale', async () => {
+thorough(test)('the same seed gives the same run in a fresh process, in another time zone and locale', async () => {
   const env = { ...process.env, TZ: 'Asia/Kathmandu', LANG: 'tr_TR.UTF-8', LC_ALL: 'tr_TR.UTF-8' };
   const { stdout } = await runChild(process.execPath, ['--import', 'tsx', PRINT], { env });
   expect(stdout.trimEnd().split('\n')).toEqual(await runs);

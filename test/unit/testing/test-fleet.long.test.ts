@@ -4,6 +4,7 @@ import { voterIds } from '../../../src/operations/fleet/policy.ts';
 import { Lock } from '../../../src/recipes/index.ts';
 import { createTestEnsemble, type TestEnsemble, type TestEnsembleOptions } from '../../../src/testing/index.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
+import { some } from '../../support/thorough.ts';
 
 async function start(options?: TestEnsembleOptions) {
   const ensemble = await createTestEnsemble({ fleet: true, ...options });
@@ -69,12 +70,16 @@ test('an expiry ends a hold, and node.session continues', async () => {
   expect((await new Lock(session, '/lock').acquire()).token.greaterThan(hold.token)).toBe(true);
 });
 
-test.for([
-  [3, 1],
-  [3, 3],
-  [5, 3],
-  [6, 5],
-])('%i instances with %i voters settle after each of many faults', async ([size, voters]) => {
+test.for(
+  some(
+    [[3, 3]],
+    [
+      [3, 1],
+      [5, 3],
+      [6, 5],
+    ],
+  ),
+)('%i instances with %i voters settle after each of many faults', async ([size, voters]) => {
   const ensemble = await start({ size, fleet: { voters } });
   const chance = new Chance(size, 'faults');
   for (let i = 0; i < 12; i++)

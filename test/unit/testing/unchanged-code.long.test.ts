@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pRetry from 'p-retry';
 import { describe, expect, test } from 'vitest';
 import { explore, replay } from '../../../src/testing/index.ts';
+import { thorough } from '../../support/thorough.ts';
 
 /* Code that knows nothing of the simulator runs under `explore`. */
 
@@ -56,7 +57,7 @@ describe('a counter that retries with p-retry', () => {
     },
   });
 
-  test('counts each increment once', async () => {
+  thorough(test)('counts each increment once', async () => {
     expect(await explore({ ...counting(), seeds: 10 })).toMatchObject({ runs: 10, failures: [] });
   });
 

@@ -3,7 +3,7 @@ import { type Session, ZabError } from '../../../../src/index.ts';
 import type { SimClient } from '../../../../src/testing/client.ts';
 import { createSimulation } from '../../../../src/testing/index.ts';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { some } from '../../../support/thorough.ts';
+import { IS_THOROUGH, some } from '../../../support/thorough.ts';
 
 const TICK = 500;
 const TIMEOUT = 6000;
@@ -142,9 +142,10 @@ function storm(seed: number): Promise<string> {
 }
 
 test.each(some([5], [1, 2, 3, 4]))(
-  'seed %i: sessions survive crashes and partitions, no acknowledged write or watch event is lost, and the run repeats',
+  'seed %i: sessions survive crashes and partitions, no acknowledged write or watch event is lost',
   async (seed) => {
-    expect(await storm(seed)).toBe(await storm(seed));
+    const digest = await storm(seed);
+    if (IS_THOROUGH) expect(await storm(seed)).toBe(digest);
   },
 );
 

@@ -309,7 +309,7 @@ async function restartThenLosePower(disk: LabDisk, what: string): Promise<void> 
 }
 
 describe.each(Object.keys(SCRIPTS))('%s', (name) => {
-  // Every script meets a crash and an error, and one script meets all their variants.
+  // Every script meets a crash, and one script meets all the faults. Errors beside appends take another path.
   const variants = <T>(always: T[], also: T[]) =>
     name.startsWith('the first start') ? [...always, ...also] : some(always, also);
 
@@ -340,7 +340,7 @@ describe.each(Object.keys(SCRIPTS))('%s', (name) => {
     expect(reached).toBeGreaterThan(5);
   });
 
-  it.each<DiskFault>(variants(['EIO'], ['ENOSPC']))(
+  it.each(name === BESIDE ? some<DiskFault>(['EIO'], ['ENOSPC']) : variants<DiskFault>([], ['EIO', 'ENOSPC']))(
     'survives an %s at every step, writes nothing after it, and continues after a restart',
     async (fault) => {
       for (let step = 1; ; step++) {

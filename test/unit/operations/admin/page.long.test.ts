@@ -249,6 +249,8 @@ describe.runIf(has('chromium'))('what the caller can see', () => {
   });
 
   it('lists sessions with what they own', async () => {
+    // Only a list of more than three is collapsed.
+    for (const name of ['a', 'b', 'c']) await session.create(`/owned-${name}`, '', { mode: 'ephemeral' });
     await page.goto(`${origin}#/sessions`);
     await page.locator('summary').first().click();
     await page.locator('a', { hasText: '/app/alive' }).click();

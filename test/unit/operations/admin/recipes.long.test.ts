@@ -14,6 +14,7 @@ import {
   SharedMap,
   text,
 } from '../../../../src/recipes/index.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 import { as, ask, askJson, type ServerOptions, startServer, stopServers } from './http.ts';
 
@@ -275,7 +276,7 @@ test('idle queues leave their labels to those with elements or dead letters', as
   expect(lines).toContain('queue_depth{path="/z/long"} 1');
 });
 
-test('100,000 elements give a small response', async () => {
+thorough(test)('100,000 elements give a small response', async () => {
   const { node, port } = await start();
   const queue = new Queue(node.session, '/long', { codec: int });
   for (let i = 0; i < 20; i++) await queue.putAll(Array(5000).fill(i));

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Sockets } from '../../../../src/seams/sockets.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* How instances find each other and their own addresses, in simulated time. */
@@ -30,7 +31,7 @@ function dialledBy({ setup: { sockets } }: SimInstance): string[] {
   return hosts;
 }
 
-test('30 instances form one ensemble without a reconfiguration', async () => {
+thorough(test)('30 instances form one ensemble without a reconfiguration', async () => {
   using rig = new FleetRig({ seed: 1, voters: 3 });
   for (let i = 0; i < 30; i++) rig.boot(rig.add());
   await rig.settle(3000);

@@ -114,7 +114,7 @@ test.each(CROWDINGS)('a crowded volume at a %s voter of %d instances refuses not
   expect(rig.proposals).toHaveLength(changes);
 });
 
-test('spares take the votes of a crowded majority, and writes resume', async () => {
+thorough(test)('spares take the votes of a crowded majority, and writes resume', async () => {
   const { rig, withRole, set, leave } = await roomy(5);
   const crowded = withRole('following');
   for (const instance of crowded) leave(instance, 36);
@@ -159,7 +159,7 @@ thorough(test)('a follower whose disk lags by more than its volume catches up', 
   await rig.settle();
 });
 
-test('a follower that has missed more than fits gets a snapshot at the budget, and writes on', async () => {
+thorough(test)('a follower that has missed more than fits gets a snapshot at the budget, and writes on', async () => {
   const { rig, leader, small, write } = await fleet();
   await write(100, 56);
   const { snapshotsSent } = leader.node!.metrics();

@@ -3,7 +3,7 @@ import type { RunOptions } from 'zab-ensemble/testing';
 import { voterIds } from '../../../../src/operations/fleet/policy.ts';
 import { runSeed } from '../../../../src/testing/explore/run.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
-import { THREAD_FIRST } from '../../../support/thorough.ts';
+import { THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 import { within } from './steps.ts';
 
@@ -32,7 +32,7 @@ test('the founders spread the votes, without a later change', async () => {
   expect([machinesOfVotes(rig), rig.proposals.length, metrics(rig)]).toEqual(['123', 0, [0]]);
 });
 
-test.each(THREAD_FIRST)('a machine that returns gets its vote back, once (thread: %s)', async (thread) => {
+thorough(test.each(THREAD_FIRST))('a machine that returns gets its vote back, once (thread: %s)', async (thread) => {
   using rig = await startOn([1, 1, 2, 2, 3, 3], thread);
   const lost = on(rig, (rig.leader!.placement % 3) + 1);
   for (const instance of lost) rig.crash(instance, 'power');

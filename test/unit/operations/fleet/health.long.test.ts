@@ -4,7 +4,7 @@ import { FAILURE_MEMORY } from '../../../../src/operations/fleet/survey.ts';
 import { Lock } from '../../../../src/recipes/index.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { Ailments } from '../../../simulation/sim/fleet/ailments.ts';
-import { THREAD_FIRST } from '../../../support/thorough.ts';
+import { some, THREAD_FIRST } from '../../../support/thorough.ts';
 import type { FleetRig } from './fleet-rig.ts';
 import { restart, restartFarBehind, started, within, withRole } from './steps.ts';
 
@@ -101,21 +101,24 @@ test('a voter loses its vote if its event loop is blocked for leaderTimeout repe
   await within(rig, 3000, () => !hasVote(rig, voter));
 });
 
-test.each([1300, 2900, 3500, 6000])('one pause of %i ms is one failure, and a second one is flapping', async (ms) => {
-  using rig = await started(3, { writes: false });
-  const [leader, voter] = [rig.leader!, withRole(rig, 'following')];
-  // Whether the leader looks between the voter's first answer and its next depends on the moment of the pause.
-  for (let round = 0; round < 8; round++) {
-    await rig.kernel.sleep(FAILURE_MEMORY + 1137);
+test.each(some([2900], [1300, 3500, 6000]))(
+  'one pause of %i ms is one failure, and a second one is flapping',
+  async (ms) => {
+    using rig = await started(3, { writes: false });
+    const [leader, voter] = [rig.leader!, withRole(rig, 'following')];
+    // Whether the leader looks between the voter's first answer and its next depends on the moment of the pause.
+    for (let round = 0; round < 8; round++) {
+      await rig.kernel.sleep(FAILURE_MEMORY + 1137);
+      voter.machine.pause(ms);
+      await rig.kernel.sleep(ms + 2500);
+      expect(tolerated(leader), `round ${round}`).toBe(1);
+    }
     voter.machine.pause(ms);
-    await rig.kernel.sleep(ms + 2500);
-    expect(tolerated(leader), `round ${round}`).toBe(1);
-  }
-  voter.machine.pause(ms);
-  await rig.kernel.sleep(ms + 8000);
-  expect(tolerated(leader)).toBe(0);
-  await within(rig, 4000, () => tolerated(leader) === 1);
-});
+    await rig.kernel.sleep(ms + 8000);
+    expect(tolerated(leader)).toBe(0);
+    await within(rig, 4000, () => tolerated(leader) === 1);
+  },
+);
 
 test('voters that crash whenever they lead lose their votes', async () => {
   using rig = await started(5);

@@ -6,7 +6,7 @@ import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { recordOf } from '../../../../src/testing/fleet/memberships.ts';
 import { DATA_DIR } from '../../../../src/testing/server.ts';
 import { configText, serversIn } from '../../../../src/zab/ensemble-config.ts';
-import { some } from '../../../support/thorough.ts';
+import { some, thorough } from '../../../support/thorough.ts';
 import { stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
@@ -89,22 +89,22 @@ test.for(some(['currentEpoch'], ['log.1', 'snapshot.100000001']))('an instance t
   expect(ensemblesOf(rig)).toEqual(new Set([rig.fleet.ensembleId]));
 });
 
-test.for([
-  [false, 'set the option backups without restore: false'],
-  [true, 'The store has no backup'],
-] as const)('without a backup they wait, and say what can help (restore: %s)', async ([restore, advice]) => {
-  using rig = await withOneSurvivor(restore);
-  rig.store.entries.clear();
-  await rig.kernel.sleep(5000);
-  replace(rig, rig.survivor);
-  await rig.kernel.sleep(10_000);
-  rig.lines.length = 0;
-  await rig.kernel.sleep(120_000);
-  expect(hasLogged(rig, advice)).toBe(true);
-  expect(rig.lines.filter((line) => line.includes('--force'))).toEqual([]);
-});
+test.for(some([[true, 'The store has no backup']], [[false, 'set the option backups without restore: false']]))(
+  'without a backup they wait, and say what can help (restore: %s)',
+  async ([restore, advice]) => {
+    using rig = await withOneSurvivor(restore);
+    rig.store.entries.clear();
+    await rig.kernel.sleep(5000);
+    replace(rig, rig.survivor);
+    await rig.kernel.sleep(10_000);
+    rig.lines.length = 0;
+    await rig.kernel.sleep(120_000);
+    expect(hasLogged(rig, advice)).toBe(true);
+    expect(rig.lines.filter((line) => line.includes('--force'))).toEqual([]);
+  },
+);
 
-test('if the backup vanishes, neither they nor their replacements found an empty ensemble', async () => {
+thorough(test)('if the backup vanishes, neither they nor their replacements found an empty ensemble', async () => {
   using rig = await withOneSurvivor();
   replace(rig, rig.survivor);
   await within(rig, 60_000, () => hasLogged(rig, 'cannot restore a backup'));

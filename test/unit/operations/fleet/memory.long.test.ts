@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
+import { WITH_REQUIRE } from '../../../support/bundle.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { some, thorough } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
@@ -21,6 +22,7 @@ await build({
   platform: 'node',
   target: 'node26',
   format: 'esm',
+  banner: WITH_REQUIRE,
   outdir,
 });
 const program = join(outdir, 'program.js');

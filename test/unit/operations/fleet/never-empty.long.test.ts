@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbeat.ts';
-import { THREAD_FIRST } from '../../../support/thorough.ts';
+import { some, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups, withSingleServer } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
@@ -37,7 +37,7 @@ test('it restores its backup, also beside those of another fleet', async () => {
   expect(linesWith(rig, `founded from ${name}`)).toHaveLength(1);
 });
 
-test.each([false, true])('a restore resumes by itself after a crash at any step (power: %s)', async (power) => {
+test.each(some([true], [false]))('a restore resumes by itself after a crash at any step (power: %s)', async (power) => {
   for (let step = 1, hasCrashed = true; hasCrashed; step++) {
     using rig = new FleetRig({ seed: step, voters: 1 });
     const [instance, store] = [rig.add(), new MemoryStore()];
@@ -90,7 +90,7 @@ test('a rehearsal waits if there is nothing to restore, and writes nothing', asy
   expect(rig.store.entries.size).toBe(0);
 });
 
-test.each([3, 5, 20])(
+test.each(some([3], [5, 20]))(
   '%i instances beside an empty store start as soon as without one, and leave no mark',
   async (size) => {
     const startTime = async (rig) => {
@@ -138,7 +138,7 @@ test.each([
   await rig.settle();
 });
 
-test.each(THREAD_FIRST)('a backup that no other voter lists is not good (thread: %s)', async (thread) => {
+thorough(test.each(THREAD_FIRST))('a backup that no other voter lists is not good (thread: %s)', async (thread) => {
   using rig = withDefaults(3, thread);
   useBackups(rig.sim, undefined);
   rig.bootAll();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { IS_THOROUGH, some } from '../../../support/thorough.ts';
+import { IS_THOROUGH, some, thorough } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* An overloaded instance looks like a silent one. So silence must not multiply the work of a large fleet. */
@@ -57,7 +57,7 @@ test.each(some([1], [2, 3]))(
   },
 );
 
-test('observers probe voters without a leader at a reduced rate', async () => {
+thorough(test)('observers probe voters without a leader at a reduced rate', async () => {
   using rig = await started();
   const voters = rig.instances.filter(({ node }) => node.role !== 'observing').map(({ machine }) => machine.id);
   for (const [i, id] of voters.entries()) rig.network.partition([id], voters.slice(i + 1));
@@ -77,17 +77,20 @@ test('a slow proposer does not turn another founder into a candidate', async () 
   expect((rig.network.traffic.connections - before) / 20 / SIZE).toBeLessThan(2);
 });
 
-test.each(some([1], [2, 3]))('founders agree while all queries are slow and some time out (seed %i)', async (seed) => {
-  using rig = new FleetRig({ seed, voters: 3 });
-  const { network, kernel } = rig;
-  const { latency } = network;
-  network.latency = { min: 100, max: 800 };
-  for (let i = 0; i < SIZE; i++) rig.boot(rig.add());
-  await kernel.until(
-    () => rig.instances.some(({ server }) => server),
-    120_000,
-    () => 'no instance has started its replica',
-  );
-  network.latency = latency;
-  await rig.settle();
-});
+thorough(test.each(some([1], [2, 3])))(
+  'founders agree while all queries are slow and some time out (seed %i)',
+  async (seed) => {
+    using rig = new FleetRig({ seed, voters: 3 });
+    const { network, kernel } = rig;
+    const { latency } = network;
+    network.latency = { min: 100, max: 800 };
+    for (let i = 0; i < SIZE; i++) rig.boot(rig.add());
+    await kernel.until(
+      () => rig.instances.some(({ server }) => server),
+      120_000,
+      () => 'no instance has started its replica',
+    );
+    network.latency = latency;
+    await rig.settle();
+  },
+);

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import type { Deployment } from '../../../simulation/sim/fleet/environment.ts';
 import { rotation } from '../../../simulation/sim/fleet/rollout.ts';
+import { some } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* The secrets of a fleet and their rotation, in simulated time. */
@@ -55,24 +56,24 @@ test('instances do not fall back to plaintext if their handshakes are broken off
   await rig.settle();
 });
 
-test.each<[Deployment['secret'], string]>([
-  [['old', 'new'], 'new'],
-  [['new', 'old'], 'old'],
-])('next to %j, no instance with only %j becomes ready, although it can connect', async (secret, skipped) => {
-  using rig = await started({ secret });
-  for (const instance of rig.instances) {
-    rig.lines.length = 0;
-    rig.crash(instance);
-    await rig.kernel.sleep(3000);
-    rig.deployment = { secret: skipped };
-    rig.boot(instance);
-    await rig.kernel.sleep(20_000);
-    expect(instance.isReady).toBe(false);
-    expect(instance.host!.node.readiness().isReady).toBe(false);
-    expect(count(rig, /waiting to start: the leader .* uses a secret that this instance does not have/)).not.toBe(0);
-    await roll(rig, { secret }, [instance]);
-  }
-});
+test.each<[Deployment['secret'], string]>(some([[['new', 'old'], 'old']], [[['old', 'new'], 'new']]))(
+  'next to %j, no instance with only %j becomes ready, although it can connect',
+  async (secret, skipped) => {
+    using rig = await started({ secret });
+    for (const instance of rig.instances) {
+      rig.lines.length = 0;
+      rig.crash(instance);
+      await rig.kernel.sleep(3000);
+      rig.deployment = { secret: skipped };
+      rig.boot(instance);
+      await rig.kernel.sleep(20_000);
+      expect(instance.isReady).toBe(false);
+      expect(instance.host!.node.readiness().isReady).toBe(false);
+      expect(count(rig, /waiting to start: the leader .* uses a secret that this instance does not have/)).not.toBe(0);
+      await roll(rig, { secret }, [instance]);
+    }
+  },
+);
 
 test.each([
   ['from one secret to another', 'secret', 'secret', 'other'],

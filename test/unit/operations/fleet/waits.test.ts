@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { recordOf } from '../../../../src/testing/fleet/memberships.ts';
+import { some } from '../../../support/thorough.ts';
 import { linesWith, prepare } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
@@ -153,7 +154,7 @@ test('abandoning: a replica that does not stop is named', async () => {
   await within(rig, 60_000, () => added.every((one) => recordOf(one)?.lost !== undefined));
 });
 
-test.for([false, true])('an ordinary founding and deployment report no wait (thread: %s)', async (thread) => {
+test.for(some([true], [false]))('an ordinary founding and deployment report no wait (thread: %s)', async (thread) => {
   using rig = prepare(5, true, thread);
   rig.bootAll();
   await rig.settle();

@@ -5,6 +5,7 @@ import { json, Partitioner, Schedule, SharedValue, type Term } from 'zab-ensembl
 import { createSimulation } from 'zab-ensemble/testing';
 import { slotOf } from '../../../../src/recipes/partitioner/slots.ts';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
+import { thorough } from '../../../support/thorough.ts';
 
 let sim: Simulator;
 let clock: Clock;
@@ -47,7 +48,7 @@ function worker(session: Session, id: string, items: readonly string[]) {
 describe('a partitioner with a long list', () => {
   beforeEach(() => begin(1));
 
-  it('shares 30,000 items with a bounded number of znodes and transactions', async () => {
+  thorough(it)('shares 30,000 items with a bounded number of znodes and transactions', async () => {
     const [items, session] = [list(30_000), await sim.openSession(1)];
     const first = worker(session, 'first', items);
     await sim.until(() => held.size === items.length);

@@ -2,6 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { ZabError } from 'zab-ensemble';
 import { type Delivery, type KeptSession, Queue, Schedule, text, type WorkOptions } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
+import { thorough } from '../../../support/thorough.ts';
 
 const NO_SPACE = new ZabError('QUOTA_EXCEEDED', 'QUOTA_EXCEEDED: there is no space', 'not-done');
 
@@ -72,7 +73,7 @@ describe('a refusal for space', () => {
 });
 
 describe('refusals for space', () => {
-  it('of other jobs do not delay a job whose own space is free again', async () => {
+  thorough(it)('of other jobs do not delay a job whose own space is free again', async () => {
     let isFull = true;
     const { sim, queue, runs, done, put } = await working((value) => isFull || !value.startsWith('text'));
     await put(100);

@@ -6,6 +6,7 @@ import { ProcessMemory } from '../../../../src/nodejs/host-memory.ts';
 import { bodyOf, RawClient } from '../../../compatibility/interop/raw.ts';
 import { resetThresholds } from '../../../simulation/sim/tiny-sizes.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
+import { some } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 
 afterEach(() => {
@@ -54,11 +55,15 @@ test('clients that read get replies far beyond their share, one at a time, and t
   await Promise.all(sessions.map((session) => session.close()));
 });
 
-test.each([
-  [20, true, []],
-  [60, false, []],
-  [60, true, [expect.stringContaining('no memory for the events')]],
-])(
+test.each(
+  some(
+    [[60, true, [expect.stringContaining('no memory for the events')]]],
+    [
+      [20, true, []],
+      [60, false, []],
+    ],
+  ),
+)(
   '%d large events of one transaction, with exhausted memory (%s), cause the warnings %j',
   async (count, isFull, expected) => {
     const { node, isExhausted, warnings, address } = await setUp();
