@@ -54,7 +54,7 @@ describe.runIf(has('tar')).concurrent.each([...versions, THIS_VERSION])('a fleet
   });
 
   it('is restored from the newest of its automatic backups', async () => {
-    const node = await start(at('empty'), 3, { backups: { to: at('backups'), restore: true } });
+    const node = await start(at('empty'), 1, { voters: 1, backups: { to: at('backups'), restore: true } });
     const persistent = Object.entries(expected.tree).filter(
       ([path, { stat }]) => path.startsWith('/app') && stat.ephemeralOwner === '0',
     );
@@ -96,7 +96,7 @@ describe.runIf(has('tar')).concurrent.each([...versions, THIS_VERSION])('a fleet
 
   it('has a backup made by hand, which shows whose it is', async () => {
     const backups = { to: at('by-hand'), restore: true, readOnly: true };
-    const own = await start(at('own'), 3, { backups });
+    const own = await start(at('own'), 1, { voters: 1, backups });
     expect(own.tree.exists('/app')).toBeDefined();
     const ports = await freePortRanges(1, 3);
     const other = await waitReason((more) => instanceIn(at('other'), 0, ports, { backups, name: 'other', ...more }));

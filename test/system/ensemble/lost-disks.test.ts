@@ -132,17 +132,20 @@ test.concurrent('empty instances that were left running join a forced survivor',
   await expectData([start(0, 'old0'), ...empty]);
 });
 
-test.concurrent('the steps for a lost majority lead to one ensemble if discovery lists only running instances', async (context) => {
-  const { start, survivor, empty } = await fleetWithOneDisk(context);
-  await Promise.all(empty.map(({ stop }) => stop()));
-  expect(await force(survivor.dataDir)).toContain('Start empty instances only when this one runs');
-  const [own, ...ports] = await freePortRanges(4, 3);
-  const listed: string[] = [];
-  const at = (port: number) => {
-    listed.push(`127.0.0.1:${port}`);
-    return { port, secret: 's', discover: () => listed };
-  };
-  const first = start(0, 'old0', at(own));
-  await first.started;
-  await expectData([first, ...ports.map((port) => start(0, `fresh${port}`, at(port)))]);
-});
+thorough(test.concurrent)(
+  'the steps for a lost majority lead to one ensemble if discovery lists only running instances',
+  async (context) => {
+    const { start, survivor, empty } = await fleetWithOneDisk(context);
+    await Promise.all(empty.map(({ stop }) => stop()));
+    expect(await force(survivor.dataDir)).toContain('Start empty instances only when this one runs');
+    const [own, ...ports] = await freePortRanges(4, 3);
+    const listed: string[] = [];
+    const at = (port: number) => {
+      listed.push(`127.0.0.1:${port}`);
+      return { port, secret: 's', discover: () => listed };
+    };
+    const first = start(0, 'old0', at(own));
+    await first.started;
+    await expectData([first, ...ports.map((port) => start(0, `fresh${port}`, at(port)))]);
+  },
+);

@@ -12,7 +12,7 @@ import {
 } from '../../../src/index.ts';
 import { bundle } from '../../support/bundle.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { THREAD_FIRST } from '../../support/thorough.ts';
+import { sample, THREAD_FIRST } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /* Nodes whose option `storage` comes or goes while they keep their `dataDir`. */
@@ -71,7 +71,7 @@ describe.each(THREAD_FIRST)('with thread %s', (thread) => {
     return { thread: { module: MODULE } };
   }
 
-  test.each(Object.keys(FORMS))('%s refuses to ignore its files, and to return to them', async (form) => {
+  test.each(sample(Object.keys(FORMS), 2))('%s refuses to ignore its files, and to return to them', async (form) => {
     const dataDir = temporaryDirectory('data');
     const onFiles = { ...(await FORMS[form]()), dataDir, thread };
     const onStorage = { ...onFiles, ...storageIn(temporaryDirectory('storage')) };

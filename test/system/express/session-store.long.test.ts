@@ -3,6 +3,7 @@ import express, { type Request } from 'express';
 import session, { MemoryStore, type SessionOptions, type Store } from 'express-session';
 import { expect, test } from 'vitest';
 import { MapStore } from '../../../examples/express/session-store.ts';
+import { sample } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { advance, allPairs, DAY, listen, MINUTE, startNode } from './rig.ts';
 
@@ -68,7 +69,7 @@ const SETTINGS = [false, true].flatMap((rolling) =>
   ),
 );
 
-test.each(SETTINGS)('requests have the same results with %j', async (options) => {
+test.each(sample(SETTINGS, 3))('requests have the same results with %j', async (options) => {
   const { ours, theirs } = await openStores();
   const [actual, expected] = [await clientOf(ours, options), await clientOf(theirs, options)];
   const active = ['change', ...Array(5).fill('read'), 'save', 'read'];

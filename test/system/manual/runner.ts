@@ -108,7 +108,12 @@ export class Runner {
       ports,
       isFragment: !/create(?:EnsembleNode|TestEnsemble|Simulation)[(<]/.test(code),
     });
-    const child = new RunningChild(process.execPath, [join(this.#root, 'main.js'), job], { cwd, timeout: TIMEOUT });
+    const env = { ...process.env, NODE_COMPILE_CACHE: join(this.#root, 'compiled') };
+    const child = new RunningChild(process.execPath, [join(this.#root, 'main.js'), job], {
+      cwd,
+      env,
+      timeout: TIMEOUT,
+    });
     for (const stream of [child.process.stdout!, child.process.stderr!])
       stream.on('data', () => until?.test(child.output) && child.kill());
     const { code: status, signal } = await child.closed;

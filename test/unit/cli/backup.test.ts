@@ -93,8 +93,8 @@ async function write(
   }
 }
 
-describe('an ensemble under load', () => {
-  thorough(it)('is backed up and continues as another one, with every acknowledged write', async () => {
+thorough(describe)('an ensemble under load', () => {
+  it('is backed up and continues as another one, with every acknowledged write', async () => {
     const acknowledged: Acknowledged[] = [];
     const backups = join(folder, 'backups');
     await using old = await ensembleOf('old');

@@ -10,14 +10,16 @@ const QUIET = { shrinkRuns: 0, player: false, print: () => {} } as const;
 test.for(
   some<[string, RegExp]>(
     [
-      ['lost update', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
       ['missing fence', /(server \d+) {2}acquires \/locks\/account.*which \1 has not released.*FAILED: .*balance/s],
       [
         'repeated job',
         /starts job "(order-\d+)" of \/orders\n.*starts job "\1" of \/orders again.*\1 was charged twice/s,
       ],
     ],
-    [['stale read', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s]],
+    [
+      ['lost update', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
+      ['stale read', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
+    ],
   ),
 )('the default faults find a %s, and the report explains it', async ([bug, story]) => {
   const lines: string[] = [];
@@ -42,11 +44,11 @@ thorough(test)('the corrected service passes', async () => {
 describe.each(some([['until 30 are done', 30]], [['for the whole run', undefined]]))('transfers %s', (_, count) => {
   test.for(
     some(
+      [['two writes', /has 1 entries/]],
       [
-        ['two writes', /has 1 entries/],
         ['timeout taken for not done', /is not-done and has 2 entries/],
+        ['timeout taken for done', /is done and has 0 entries/],
       ],
-      [['timeout taken for done', /is done and has 0 entries/]],
     ),
   )('fail with %s', async ([bug, message]) => {
     await expect(explore({ ...GUIDE, ...QUIET, scenario: transfersWith(bug, count) })).rejects.toThrow(message);

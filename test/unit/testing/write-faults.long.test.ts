@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Lock } from 'zab-ensemble/recipes';
 import { explore, type Fault, replay, type Scenario } from 'zab-ensemble/testing';
 import { runSeed } from '../../../src/testing/explore/run.ts';
+import { some } from '../../support/thorough.ts';
 
 /** A scenario that ends when its work is done, which takes some milliseconds without a fault. */
 const brief: Scenario = async (sim) => {
@@ -19,7 +20,7 @@ function warnings() {
   return () => warn.mock.calls.map(([message]) => message);
 }
 
-test.for([false, true])('faults hit a brief scenario, and are counted, with fleet: %s', async (fleet) => {
+test.for(some([false], [true]))('faults hit a brief scenario, and are counted, with fleet: %s', async (fleet) => {
   const [warned, results] = [warnings(), []];
   const options = { fleet, scenario: brief };
   const totals = await explore({ ...options, seeds: 3, onRun: (result) => results.push(result) });
@@ -110,7 +111,7 @@ async function writes(role: string, fault: Partial<Fault>, duration = 1000, seed
   return result;
 }
 
-describe.each(['leader', 'follower', 'client'])('a fault aims at a %s that writes', (role) => {
+describe.each(some(['follower'], ['leader', 'client']))('a fault aims at a %s that writes', (role) => {
   test.for([
     ['isolate', 'beforeReply', '/a unknown'],
     ['crash', 'beforeReply', '/a'],

@@ -11,6 +11,7 @@ import { SampleSource } from '../../../../src/testing/conformance/storage/sample
 import { storageConformance } from '../../../../src/testing/conformance/storage/suite.ts';
 import { itConforms } from '../../../support/conformance.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
+import { some } from '../../../support/thorough.ts';
 
 const clock = systemClock();
 
@@ -36,15 +37,22 @@ const files = (options: Partial<FileStorageOptions>, separate = false) => {
   };
 };
 
-const kinds: Record<string, () => Promise<StorageHarness>> = {
-  'memory storage': memory,
-  'file storage': files({}),
-  'file storage with small files in a directory of their own': files({ preAllocSize: 4096, logSizeLimit: 1000 }, true),
-  'file storage on I/O threads': files({ fs: threadedFileSystem() }),
-  'file storage without padding or fsync': files({ preAllocSize: 0, fsync: false }),
-};
+const kinds = some<[string, () => Promise<StorageHarness>]>(
+  [
+    ['memory storage', memory],
+    ['file storage on I/O threads', files({ fs: threadedFileSystem() })],
+    [
+      'file storage with small files in a directory of their own',
+      files({ preAllocSize: 4096, logSizeLimit: 1000 }, true),
+    ],
+  ],
+  [
+    ['file storage', files({})],
+    ['file storage without padding or fsync', files({ preAllocSize: 0, fsync: false })],
+  ],
+);
 
-for (const [kind, make] of Object.entries(kinds)) {
+for (const [kind, make] of kinds) {
   describe(kind, () => {
     itConforms(storageConformance(make), make === memory ? MEMORY_SKIPS : SKIPS);
 

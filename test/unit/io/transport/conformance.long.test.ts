@@ -13,6 +13,7 @@ import { Kernel } from '../../../../src/testing/time/kernel.ts';
 import { Machine } from '../../../../src/testing/time/machine.ts';
 import { Trace } from '../../../../src/testing/time/trace.ts';
 import { itConforms } from '../../../support/conformance.ts';
+import { some } from '../../../support/thorough.ts';
 import { Cuts } from './cuttable.ts';
 import { addresses, clock } from './rig.ts';
 
@@ -65,16 +66,20 @@ const MEMORY_SKIPS = [
   'the servers of the harness do not compete for ports',
 ];
 
-const kinds: [string, () => Promise<TransportHarness>, TransportAbilities][] = [
-  ['memory network', memoryInRealTime, { cuts: true, stalls: true }],
-  ['memory network in simulated time', memoryInSimulatedTime(() => 0), { cuts: true, stalls: true }],
+const kinds = some<[string, () => Promise<TransportHarness>, TransportAbilities]>(
   [
-    'memory network with delays',
-    memoryInSimulatedTime((from, to) => 0.3 * (from % 7) + 2.7 * (to % 7)),
-    { cuts: true, stalls: true },
+    [
+      'memory network with delays',
+      memoryInSimulatedTime((from, to) => 0.3 * (from % 7) + 2.7 * (to % 7)),
+      { cuts: true, stalls: true },
+    ],
+    ['TCP on this machine', loopback, { cuts: true }],
   ],
-  ['TCP on this machine', loopback, { cuts: true }],
-];
+  [
+    ['memory network', memoryInRealTime, { cuts: true, stalls: true }],
+    ['memory network in simulated time', memoryInSimulatedTime(() => 0), { cuts: true, stalls: true }],
+  ],
+);
 
 for (const [kind, make, abilities] of kinds) {
   describe(kind, () => {

@@ -6,6 +6,7 @@ import type { Sockets } from '../../../../src/seams/sockets.ts';
 import type { SocketsHarness } from '../../../../src/testing/conformance/sockets/bench.ts';
 import { socketsConformance } from '../../../../src/testing/conformance/sockets/suite.ts';
 import { itConforms } from '../../../support/conformance.ts';
+import { some } from '../../../support/thorough.ts';
 import { Authority } from '../tls/certificates.ts';
 
 const authority = new Authority('authority');
@@ -25,7 +26,7 @@ const harness = (near: Sockets, far: Sockets) => async (): Promise<SocketsHarnes
   dispose: async () => {},
 });
 
-describe.each(['TLSv1.2', 'TLSv1.3'] as const)('sockets over %s', (maxVersion) => {
+describe.each(some(['TLSv1.3'], ['TLSv1.2']))('sockets over %s', (maxVersion) => {
   const near = nodeSockets({ connectTls: { ...client, maxVersion } });
   itConforms(socketsConformance(harness(near, nodeSockets({ listenTls: server }))));
 });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { backupName } from '../../../../src/operations/archive/store/backup-names.ts';
 import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbeat.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { linesWith, prepare } from './backup-rig.ts';
 import { useBackups } from './data.ts';
 import { within } from './steps.ts';
@@ -70,18 +71,21 @@ test('the heartbeat of a shutdown is no sign of life', async () => {
   await expectWait(rig, 'blog');
 });
 
-test('the last old instance of a rolling rename permits no founding, even if its heartbeat lags', async () => {
-  using rig = beside('blog');
-  rig.bootAll();
-  // Like an instance of another name, this one is discovered and does not respond.
-  const former = rig.add();
-  await live(rig, 3);
-  rig.destroy(former);
-  await rig.kernel.sleep(5000);
-  await beat(rig, 'blog');
-  await rig.kernel.sleep(30_000);
-  await expectWait(rig, 'blog');
-});
+thorough(test)(
+  'the last old instance of a rolling rename permits no founding, even if its heartbeat lags',
+  async () => {
+    using rig = beside('blog');
+    rig.bootAll();
+    // Like an instance of another name, this one is discovered and does not respond.
+    const former = rig.add();
+    await live(rig, 3);
+    rig.destroy(former);
+    await rig.kernel.sleep(5000);
+    await beat(rig, 'blog');
+    await rig.kernel.sleep(30_000);
+    await expectWait(rig, 'blog');
+  },
+);
 
 test('a sign of life expires', async () => {
   using rig = beside('blog', 'forum');

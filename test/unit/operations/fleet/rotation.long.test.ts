@@ -75,11 +75,15 @@ test.each<[Deployment['secret'], string]>(some([[['new', 'old'], 'old']], [[['ol
   },
 );
 
-test.each([
-  ['from one secret to another', 'secret', 'secret', 'other'],
-  ['from no secret to one', undefined, 'shop', 'other'],
-  ['that removes a trailing newline', 'secret\n', 'secret\n', 'secret'],
-])('a rotation %s keeps serving, and reports the end of each round', async (_name, secret, from, to) => {
+test.each(
+  some(
+    [
+      ['from one secret to another', 'secret', 'secret', 'other'],
+      ['from no secret to one', undefined, 'shop', 'other'],
+    ],
+    [['that removes a trailing newline', 'secret\n', 'secret\n', 'secret']],
+  ),
+)('a rotation %s keeps serving, and reports the end of each round', async (_name, secret, from, to) => {
   using rig = await started({ secret });
   for (const deployment of rotation(from, to)) {
     const before = count(rig, UNUSED);

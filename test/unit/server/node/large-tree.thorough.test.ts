@@ -2,14 +2,11 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import { createEnsembleNode, MemoryNetwork, memoryStorage, systemClock } from '../../../../src/index.ts';
 import { ZnodeTable } from '../../../../src/tree/store/znode-table.ts';
-import { thorough } from '../../../support/thorough.ts';
 
-thorough(
-  test.each([
-    [THRESHOLDS.largeTree + 1000, [0]],
-    [2000, []],
-  ]),
-)(
+test.each([
+  [THRESHOLDS.largeTree + 1000, [0]],
+  [2000, []],
+])(
   'a learner knows before the first of %i znodes whether its tree will be large',
   async (znodes, wanted) => {
     const network = new MemoryNetwork(systemClock());
