@@ -8,6 +8,8 @@ import { run } from './in-process.ts';
 import { STATES } from './recipe-states.ts';
 import { closeAll, server } from './subtree-fixture.ts';
 
+// The servers run until the end of the file, so their directory must last as long.
+const folder = temporaryDirectory('recipes');
 afterAll(closeAll);
 
 /** These keep their state in ephemeral znodes, or only read. So their copies need only work. */
@@ -21,7 +23,6 @@ it('covers every recipe', () => {
 });
 
 it('gives each recipe the same state after an export and an import, and after a copy', async () => {
-  const folder = temporaryDirectory('recipes');
   const [dataDir, file] = [join(folder, 'data'), join(folder, 'app.json')];
   const [source, target] = [await server({ dataDir }), await server()];
   const states = Object.entries(STATES);
