@@ -69,7 +69,7 @@ export const RUNTIME = [
 ];
 
 /**
- * The interoperability tests that `.ci/run` runs: all that involve the previous release, and a short test of each
+ * The interoperability tests that `.ci/run` runs: an upgrade from the previous release, and a short test of each
  * boundary with Apache ZooKeeper. Tests that kill Apache's servers under load stay out, because defects of those servers can
  * decide their outcome.
  */
