@@ -1,6 +1,6 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { type EnsembleNode, type FleetOptions, systemClock } from '../../../src/index.ts';
 import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
@@ -26,9 +26,6 @@ import { releases } from './releases.ts';
 
 const THIS_VERSION = 'this version';
 const versions = readdirSync(releases).filter((name) => existsSync(join(releases, name, RECOVERY_FILE)));
-
-// These tests mostly wait for an embargo or for the watch of a store.
-vi.setConfig({ maxConcurrency: 8 });
 
 it('includes the first release that had automatic backups', () => expect(versions).toContain('37cbb266'));
 

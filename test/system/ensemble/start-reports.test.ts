@@ -53,9 +53,6 @@ async function occupy(port: number) {
   return { [Symbol.dispose]: () => void server.close() };
 }
 
-// Each report comes after 5 s of waiting.
-vi.setConfig({ maxConcurrency: 20 });
-
 describe.concurrent('without a logger', () => {
   beforeAll(() => void (emitted = vi.spyOn(console, 'error').mockImplementation(() => {})));
   afterAll(() => Promise.all(singles).then(() => emitted.mockRestore()));
