@@ -25,7 +25,7 @@ export interface FileCalls {
     path: string,
     done: ResultCallback<Readonly<Record<'size' | 'mtimeMs' | 'mode' | 'uid' | 'gid' | 'dev', number>>>,
   ): void;
-  statfs(path: string, done: ResultCallback<Readonly<Record<'frsize' | 'blocks' | 'bavail', number>>>): void;
+  statfs(path: string, done: ResultCallback<Readonly<Record<'frsize' | 'bsize' | 'blocks' | 'bavail', number>>>): void;
   chmod(path: string, mode: number, done: ErrorCallback): void;
   chown(path: string, uid: number, gid: number, done: ErrorCallback): void;
   rename(from: string, to: string, done: ErrorCallback): void;

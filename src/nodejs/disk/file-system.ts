@@ -91,7 +91,9 @@ function fileSystemOn(lanes: () => Lanes, access: FileAccess): FileSystem {
       try {
         lanes().urgent.statfs(path, (error, stats) => {
           if (error) return done(error);
-          const space = { free: stats.bavail * stats.frsize, total: stats.blocks * stats.frsize };
+          // Node.js 26.0 reports no `frsize`. On most volumes the two sizes are equal.
+          const block = stats.frsize ?? stats.bsize;
+          const space = { free: stats.bavail * block, total: stats.blocks * block };
           lanes().urgent.stat(path, (failure, found) =>
             failure ? done(failure) : done(null, { ...space, device: found.dev }),
           );
