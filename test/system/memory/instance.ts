@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 import { createInterface } from 'node:readline';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import v8 from 'node:v8';
 import { createEnsembleNode, type FleetOptions, type Logger, type ZabError } from '../../../src/index.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
@@ -11,6 +11,7 @@ import { countForcedCollections, fillHeap, serve } from '../../support/busy-appl
 
 const VALUE = randomBytes(50_000).toString('hex');
 const WRITERS = 8;
+const BATCH = 250;
 
 const flags: string[] = [];
 const { setFlagsFromString } = v8;
@@ -29,6 +30,8 @@ const logger: Logger = (level, line) => console.error(`${new Date().toISOString(
 const node = await createEnsembleNode({ ...options, logger });
 const map = await SharedMap.open(node, '/map', { codec: text });
 const queue = new Queue(node.session, '/jobs', { codec: text });
+
+let completed = 0;
 
 const concurrently = (task: (i: number) => Promise<unknown>) =>
   Promise.all(Array.from({ length: WRITERS }, (_, i) => task(i)));
@@ -75,6 +78,24 @@ const commands = {
       }
     });
   },
+  /** Puts jobs of that many bytes until the budget is used up. Returns their number. */
+  async putJobs(bytes: number): Promise<number> {
+    let count = 0;
+    // The budget is an estimate, which can rise after a refusal.
+    for (let refusals = 0; refusals < 3;) {
+      try {
+        await queue.putAll(Array(BATCH).fill('j'.repeat(bytes)));
+        [count, refusals] = [count + BATCH, 0];
+      } catch (error) {
+        if ((error as ZabError).code !== 'QUOTA_EXCEEDED') throw error;
+        refusals++;
+        await sleep(2000);
+      }
+    }
+    return count;
+  },
+  work: async () => void queue.work(() => void completed++, { concurrency: 32 }),
+  completed: async () => completed,
   /** Replaces that many MB of values. */
   async overwrite(megabytes: number): Promise<void> {
     await concurrently(async (i) => {

@@ -2,14 +2,16 @@ import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { sendRequests } from '../../support/busy-application.mjs';
+import { eventually } from '../../support/waiting.ts';
 import { LimitedFleet } from './fleet.ts';
 
-const USAGE = `npm run limits -- [--instances 3,5] [--thread false,true] [--memory 256] [--parent] [--leader-timeout 10000] [--heap MIB] [--only PATTERN] [--node PATH] [--verbose]
+const USAGE = `npm run limits -- [--instances 3,5] [--thread false,true] [--memory 256] [--parent] [--leader-timeout 10000] [--heap MIB] [--job BYTES] [--only PATTERN] [--node PATH] [--verbose]
 
 Runs fleets whose instances each have a cgroup of --memory MiB, fills their budget with values of 100 KB, and causes faults under load.
 Prints the most memory that any instance has used during each fault, and fails if a process ends. Needs Linux and root.
 With --parent, the limit is on the parent of each instance's cgroup.
-With --heap, each application keeps that much, and the leader must keep its role while it serves uploads and writes.`;
+With --heap, each application keeps that much, and the leader must keep its role while it serves uploads and writes.
+With --job, the fleet instead fills its budget with jobs of that size, and then completes them.`;
 
 const { values } = parseArgs({
   options: {
@@ -18,6 +20,7 @@ const { values } = parseArgs({
     memory: { type: 'string', default: '256' },
     'leader-timeout': { type: 'string', default: '10000' },
     heap: { type: 'string', default: '0' },
+    job: { type: 'string' },
     only: { type: 'string', default: '' },
     node: { type: 'string', default: process.execPath },
     parent: { type: 'boolean', default: false },
@@ -99,7 +102,19 @@ async function serveUploads(fleet: LimitedFleet): Promise<void> {
   }
 }
 
+async function completeBacklog(fleet: LimitedFleet): Promise<void> {
+  await fleet.settled();
+  const count = await fleet.instances[0].call('putJobs', Number(values.job));
+  console.log(`  ${count} jobs fit: ${inMib(fleet.peak)}`);
+  fleet.peak = 0;
+  await Promise.all(fleet.instances.map((instance) => instance.call('work')));
+  const progress = () => Promise.all(fleet.instances.map((instance) => instance.call('completed')));
+  await eventually('all jobs', async () => (await progress()).reduce((a, b) => a + b) >= count, { timeout: 600_000 });
+  console.log(`  completing them: ${inMib(fleet.peak)}`);
+}
+
 const [heap, leaderTimeout] = [Number(values.heap), Number(values['leader-timeout'])];
+const scenario = values.job !== undefined ? completeBacklog : heap > 0 ? serveUploads : run;
 for (const size of values.instances.split(',').map(Number))
   for (const thread of values.thread.split(',').map((word) => word === 'true')) {
     console.log(`${size} instances of ${values.memory} MiB, ${thread ? 'with' : 'without'} thread`);
@@ -112,7 +127,7 @@ for (const size of values.instances.split(',').map(Number))
       leaderTimeout,
       memory: Number(values.memory) * MIB,
     });
-    await (heap > 0 ? serveUploads : run)(fleet).catch((error) => {
+    await scenario(fleet).catch((error) => {
       console.log(`  FAILED at ${inMib(fleet.peak)}: ${error.message}`);
       process.exitCode = 1;
     });
