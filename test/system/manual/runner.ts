@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'tsup';
 import ts from 'typescript';
-import { freePorts } from '../../../examples/support/ports.ts';
+import { freePortRanges } from '../../../examples/support/ports.ts';
 import { WITH_REQUIRE } from '../../support/bundle.ts';
 import { RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
@@ -93,7 +93,8 @@ export class Runner {
     const foreign = foreignAddresses(code);
     if (foreign.length > 0) throw new Error(`not an address of this test: ${foreign.join(', ')}`);
 
-    const free = await freePorts(PRINTED_PORTS.length);
+    // An instance of a fleet also uses the two ports after its own.
+    const free = await freePortRanges(PRINTED_PORTS.length, 3);
     const ports = Object.fromEntries(PRINTED_PORTS.map((port, i) => [port, free[i]]));
     const program = ts
       .transpile(code, { target: ts.ScriptTarget.ESNext, module: ts.ModuleKind.ESNext })
