@@ -79,10 +79,12 @@ class Writers {
 // A member that returns is beyond the leader's log, and gets a snapshot.
 const SHORT_LOG = { snapCount: 20, commitLogCount: 1 };
 
-test.for([
-  { order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-  { order: 'last', settings: { leaderTimeout: 2000 } },
-])('static members upgrade, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
+test.for(
+  some<{ order: string; settings: object }>(
+    [{ order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } }],
+    [{ order: 'last', settings: { leaderTimeout: 2000 } }],
+  ),
+)('static members upgrade, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
   const { order, settings } = scenario;
   const [servers, ports] = [await loopbackServers(3), await freePorts(3)];
   const dataDirOf = (id: number): string => join(folder, order, String(id));
@@ -188,7 +190,7 @@ describe.concurrent('a fleet of processes under load', () => {
   });
 
   // The steps of docs/operations/security.md#rotate-the-secret.
-  test.each(some<string | undefined>([undefined], ['1234']))(
+  thorough(test.each([undefined, '1234']))(
     'upgrades beyond loopback with the secret %s, and rotates it',
     async (secret) => {
       const name = 'shop';
@@ -196,7 +198,7 @@ describe.concurrent('a fleet of processes under load', () => {
       const weak = secret ?? name;
       const steps = async (fleet: RollingFleet): Promise<void> => {
         if (secret === undefined) await fleet.roll(CURRENT, { name, insecure: true });
-        for (const [old, next] of some([[weak, OLD]], secret === undefined ? [[OLD, NEW]] : [])) {
+        for (const [old, next] of [[weak, OLD], ...(secret === undefined ? [[OLD, NEW]] : [])]) {
           const during = { name, insecure: old === weak };
           await fleet.roll(CURRENT, { ...during, secret: [old, next] });
           await fleet.logged('every instance accepts all secrets of this instance');
