@@ -21,7 +21,7 @@ import {
 /*
  * A transport between the threads of one process. Each pair of replicas shares one MessagePort, called a line, which
  * carries election messages and the ports of new quorum links. Messages are bytes in ZooKeeper's formats, encoded with
- * `zab-ensemble/wire`. port-transport.long.test.ts runs the conformance suite on it.
+ * `zab-ensemble/wire`. port-transport.thorough.test.ts runs the conformance suite on it.
  */
 
 /**

@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, systemClock } from '../../../src/index.ts';
 import { Group, json, keepSession, Lock, Queue, Schedule, SharedValue, text } from '../../../src/recipes/index.ts';
 import { createSimulation } from '../../../src/testing/index.ts';
+import { sample } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { scratch } from '../../unit/operations/archive/server.ts';
 
@@ -51,7 +52,7 @@ async function openWith(kind: string, logger?: () => void): Promise<{ node: Ense
   return { node, session };
 }
 
-describe.each(['a node', 'a thread', 'connect'])('with %s', (kind) => {
+describe.each(sample(['a node', 'a thread', 'connect'], 2))('with %s', (kind) => {
   const open = (logger?: () => void) => openWith(kind, logger);
 
   test('listeners and the logger run in no context', async () => {

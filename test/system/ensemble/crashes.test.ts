@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { some } from '../../support/thorough.ts';
+import { some, thorough } from '../../support/thorough.ts';
 import { within } from '../../support/waiting.ts';
 import { DiskRig } from './disk-rig.ts';
 
@@ -10,32 +10,35 @@ const INIT_LIMIT = 50;
 let rig: DiskRig;
 afterEach(() => rig?.close());
 
-test.each(some(['fast'], ['basic']))('repeated leader changes over TCP and files, %s election', async (election) => {
-  rig = await DiskRig.create({
-    voters: 3,
-    observers: 1,
-    election,
-    tickTime: TICK,
-    initLimit: INIT_LIMIT,
-    snapCount: 500,
-    commitLogCount: 200,
-  });
-  await rig.startAll();
-  const writers = rig.servers.map((s) => rig.writer(s.id, 4));
-  const outages: number[] = [];
-  for (let kill = 0; kill < 7; kill++) {
-    const { leader } = await rig.roles();
-    await rig.progress(writers, 100);
-    const begin = performance.now();
-    await rig.stop(leader.id);
-    await rig.roles();
-    outages.push(performance.now() - begin);
-    await rig.progress(writers, 50);
-    await rig.start(leader.id);
-  }
-  await rig.verify(writers);
-  expect(outages.sort((a, b) => a - b)[3]).toBeLessThan((INIT_LIMIT * TICK) / 2);
-});
+thorough(test.each(some(['fast'], ['basic'])))(
+  'repeated leader changes over TCP and files, %s election',
+  async (election) => {
+    rig = await DiskRig.create({
+      voters: 3,
+      observers: 1,
+      election,
+      tickTime: TICK,
+      initLimit: INIT_LIMIT,
+      snapCount: 500,
+      commitLogCount: 200,
+    });
+    await rig.startAll();
+    const writers = rig.servers.map((s) => rig.writer(s.id, 4));
+    const outages: number[] = [];
+    for (let kill = 0; kill < 7; kill++) {
+      const { leader } = await rig.roles();
+      await rig.progress(writers, 100);
+      const begin = performance.now();
+      await rig.stop(leader.id);
+      await rig.roles();
+      outages.push(performance.now() - begin);
+      await rig.progress(writers, 50);
+      await rig.start(leader.id);
+    }
+    await rig.verify(writers);
+    expect(outages.sort((a, b) => a - b)[3]).toBeLessThan((INIT_LIMIT * TICK) / 2);
+  },
+);
 
 test('acknowledged writes survive repeated simultaneous crashes of all servers under load', async () => {
   rig = await DiskRig.create({ voters: 3, observers: 1, tickTime: 100, snapCount: 300 });

@@ -9,6 +9,7 @@ import { Lock, Queue, text } from '../../../src/recipes/index.ts';
 import { createSimulation, createTestEnsemble } from '../../../src/testing/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { printedLines } from '../../support/printed.ts';
+import { sample, thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /* The warnings that a node or a client prints if it has no logger. */
@@ -42,7 +43,7 @@ async function causeWarnings(options: object): Promise<void> {
   await node.shutdown();
 }
 
-describe.each([false, true])('with thread: %s', (thread) => {
+describe.each(sample([false, true], 2))('with thread: %s', (thread) => {
   test('each warning is printed once, with the stack of an error and without control characters', async () => {
     await causeWarnings({ thread });
     expect(printed.toSorted()).toEqual([
@@ -60,7 +61,7 @@ describe.each([false, true])('with thread: %s', (thread) => {
     expect([printed, [...levels]]).toEqual([[], expect.arrayContaining(['info', 'warn', 'error'])]);
   });
 
-  test('a client prints nothing when its server restarts, and the expiry of its session', async () => {
+  thorough(test)('a client prints nothing when its server restarts, and the expiry of its session', async () => {
     const [clientPort] = await freePorts(1);
     const options = { thread, clientPort, clientHost: '127.0.0.1' };
     const first = await start(options);

@@ -8,6 +8,7 @@ import { bundle } from '../../support/bundle.ts';
 import { type Ended, RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { afterTest } from '../../support/scope.ts';
+import { sample } from '../../support/thorough.ts';
 
 /* How a node ends if the application does not say: after a failure, and at the end of an `await using` block. */
 
@@ -40,14 +41,19 @@ async function run(form: keyof typeof FORMS, more: object, handler = 'none'): Pr
   return new RunningChild(process.execPath, [PROGRAM, JSON.stringify(options), handler]).ended();
 }
 
-describe.concurrent.each([
-  ['single', false],
-  ['single', true],
-  ['member', false],
-  ['fleet', false],
-  ['fleet', true],
-  ['join', false],
-] as const)('%s, thread: %s', (form, thread) => {
+describe.concurrent.each(
+  sample(
+    [
+      ['single', false],
+      ['single', true],
+      ['member', false],
+      ['fleet', false],
+      ['fleet', true],
+      ['join', false],
+    ] as const,
+    3,
+  ),
+)('%s, thread: %s', (form, thread) => {
   test('a failure that nothing handles ends the process', async () => {
     expect(await run(form, { thread })).toMatchObject({ code: 1, stderr: expect.stringContaining('STORAGE_FAILED') });
   });

@@ -24,6 +24,7 @@ import {
 } from '../../../src/index.ts';
 import { errorOf, errorRecord } from '../../../src/server/thread/error-record.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { THREAD_FIRST } from '../../support/thorough.ts';
 
 let directory: string;
 let occupant: Server;
@@ -73,7 +74,7 @@ function expectBusyPort(error: unknown): void {
   expect((error as Error).cause).toMatchObject({ code: 'EADDRINUSE' });
 }
 
-describe.each([false, true])('a busy port is PORT_UNAVAILABLE (thread: %s)', (thread) => {
+describe.each(THREAD_FIRST)('a busy port is PORT_UNAVAILABLE (thread: %s)', (thread) => {
   const ports: Record<string, () => Partial<EnsembleNodeOptions>> = {
     client: () => ({ clientPort: port, clientHost: '127.0.0.1' }),
     quorum: () => ({ servers: [{ ...server, quorumPort: port }] }),

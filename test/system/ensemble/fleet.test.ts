@@ -98,7 +98,7 @@ test('instances find their own addresses, use TLS, and repair a corrupt member',
   await eventually('the gauge is exported', async () => /^failures_tolerated 1/m.test(await metrics()));
 });
 
-test('an instance with another secret or name neither joins nor bootstraps an ensemble', async () => {
+thorough(test)('an instance with another secret or name neither joins nor bootstraps an ensemble', async () => {
   const ports = await slots(3);
   const member = await start(0, { discover: listOf([ports[0]]), voters: 1 });
   const reasons = await Promise.all(
@@ -195,7 +195,7 @@ test('bad input on the discovery port closes only that connection', async () => 
   expect(await send(valid)).toMatchObject({ id: node.id, leader: expect.any(Object) });
 });
 
-test('instances of two ensembles with one name report each other', async () => {
+thorough(test)('instances of two ensembles with one name report each other', async () => {
   const ports = await slots(2);
   const first = await start(0, { discover: listOf([ports[0]]), voters: 1 });
   await (await start(1, { discover: listOf([ports[1]]), voters: 1 })).stop();

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { backup, createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { THREAD_FIRST } from '../../support/thorough.ts';
+import { sample, THREAD_FIRST, thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/in-process.ts';
 
@@ -68,10 +68,15 @@ describe.each(THREAD_FIRST)('with thread %s', (thread) => {
   });
 });
 
-test.each([
-  ['shop', 'the fleet shop'],
-  [undefined, 'not a fleet'],
-])('a forced restore into %s takes the data, but not the label', async (name, target) => {
+test.each(
+  sample(
+    [
+      ['shop', 'the fleet shop'],
+      [undefined, 'not a fleet'],
+    ],
+    2,
+  ),
+)('a forced restore into %s takes the data, but not the label', async (name, target) => {
   await using blog = await start('blog');
   await using node = await start(name, { admin: { port: 0, restore: true, restoreInterval: 0 } });
   const file = await download(blog);
@@ -127,7 +132,7 @@ test('a backup that names no fleet must be forced on a fleet, but not on a singl
   await getsDataOf(shop, 'single');
 });
 
-test("a rehearsal's download does not count as a backup of the real fleet", async () => {
+thorough(test)("a rehearsal's download does not count as a backup of the real fleet", async () => {
   const backups = { to: temporaryDirectory('store'), readOnly: true };
   await using shop = await start('shop');
   copyFileSync(await download(shop), join(backups.to, 'snapshot.1'));

@@ -58,7 +58,7 @@ function filesOf(name: string): string[] {
     .map((path) => `${path} ${readFileSync(path).subarray(0, 4096).toString('hex')}`);
 }
 
-test("a fleet takes a single server's data, and restarts", async () => {
+thorough(test)("a fleet takes a single server's data, and restarts", async () => {
   const single = await createEnsembleNode({ dataDir: join(root, 'a') });
   const starting = ['b', 'c'].map((name, i) => start(name, i + 1));
   await single.session.create('/data', 'a');

@@ -10,6 +10,7 @@ import { encodeRequestBody } from '../../../src/io/wire/requests.ts';
 import { OPEN_ACL } from '../../../src/tree/acl.ts';
 import { NON_VOTER, Packet } from '../../../src/zab/messages.ts';
 import { has } from '../../support/prerequisites.ts';
+import { sample } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { Attacker, FakeObserver, frame, introduction, seeded } from './attacker.ts';
 import type { Writer } from './client.ts';
@@ -89,7 +90,7 @@ function garbage(next: (bound: number) => number): Uint8Array[] {
   ];
 }
 
-test.each(['leader', 'follower'] as const)(
+test.each(sample(['leader', 'follower'] as const, 2))(
   'random, truncated and oversized frames at both ports of the %s',
   async (role) => {
     const target = role === 'leader' ? leader : follower;
@@ -303,7 +304,7 @@ test("a learner's sync with a malformed body is answered", async () => {
   await unharmed();
 });
 
-test.each(['leader', 'follower'] as const)(
+test.each(sample(['leader', 'follower'] as const, 2))(
   'hundreds of silent connections to the %s are closed after a timeout',
   async (role) => {
     const target = role === 'leader' ? leader : follower;

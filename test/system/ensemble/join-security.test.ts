@@ -15,6 +15,7 @@ import {
 } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { printedLines } from '../../support/printed.ts';
+import { sample } from '../../support/thorough.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import { Authority, type CertificateOptions } from '../../unit/io/tls/certificates.ts';
 
@@ -82,28 +83,33 @@ async function threadWith(exported: Security): Promise<Security['thread']> {
   return { module };
 }
 
-test.each<[string, member: Security, joiner: Security]>([
-  ['TLS', { quorumTls }, { quorumTls }],
-  ['SASL', { quorumSasl }, { quorumSasl }],
-  ['both', { quorumTls, quorumSasl }, { quorumTls: () => quorumTls, quorumSasl }],
-  [
-    'TLS at a unified port',
-    { quorumTls, sslQuorum: false, portUnification: true },
-    { quorumTls, portUnification: true },
-  ],
-  [
-    'no TLS at a unified port',
-    { quorumTls, portUnification: true },
-    { quorumTls, sslQuorum: false, portUnification: true },
-  ],
-  ['a login that is optional', { quorumSasl: { ...quorumSasl, learnerRequireSasl: false } }, { quorumSasl }],
-  ['no login where it is optional', { quorumSasl: { ...quorumSasl, learnerRequireSasl: false } }, {}],
-  [
-    'a transport that has both',
-    { quorumTls, quorumSasl },
-    { transport: { ...tcpTransport({ quorumTls, quorumSasl }) } },
-  ],
-])('it joins with %s', async (_, member, joiner) => {
+test.each<[string, member: Security, joiner: Security]>(
+  sample(
+    [
+      ['TLS', { quorumTls }, { quorumTls }],
+      ['SASL', { quorumSasl }, { quorumSasl }],
+      ['both', { quorumTls, quorumSasl }, { quorumTls: () => quorumTls, quorumSasl }],
+      [
+        'TLS at a unified port',
+        { quorumTls, sslQuorum: false, portUnification: true },
+        { quorumTls, portUnification: true },
+      ],
+      [
+        'no TLS at a unified port',
+        { quorumTls, portUnification: true },
+        { quorumTls, sslQuorum: false, portUnification: true },
+      ],
+      ['a login that is optional', { quorumSasl: { ...quorumSasl, learnerRequireSasl: false } }, { quorumSasl }],
+      ['no login where it is optional', { quorumSasl: { ...quorumSasl, learnerRequireSasl: false } }, {}],
+      [
+        'a transport that has both',
+        { quorumTls, quorumSasl },
+        { transport: { ...tcpTransport({ quorumTls, quorumSasl }) } },
+      ],
+    ],
+    2,
+  ),
+)('it joins with %s', async (_, member, joiner) => {
   await expectToJoin({ ...(await found(member)), ...joiner });
 });
 

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { IS_THOROUGH } from '../../support/thorough.ts';
+import { IS_THOROUGH, sample } from '../../support/thorough.ts';
 import { Rig } from './rig.ts';
 
 const KILLS = IS_THOROUGH ? 20 : 8;
@@ -13,7 +13,7 @@ afterEach(async () => {
   rig = undefined;
 });
 
-describe.each(['fast', 'basic'] as const)('five voters and two observers, %s election', (election) => {
+describe.each(sample(['fast', 'basic'] as const, 2))('five voters and two observers, %s election', (election) => {
   it(`lose their leader ${KILLS} times under load and no acknowledged write`, async () => {
     const mine = new Rig({
       voters: 5,

@@ -85,15 +85,18 @@ async function force(dataDir: string): Promise<string> {
 
 const withBackups = (root: string) => ({ backups: { to: join(root, 'store'), every: 1000, restore: true } });
 
-test.concurrent('the loss of the last disk leads to a restore, also with a thread and a dataLogDir', async (context) => {
-  const { start, empty, lines } = await fleetWithOneDisk(context, (root, name) => ({
-    ...withBackups(root),
-    thread: name === 'new1',
-    dataLogDir: join(root, `${name}-log`),
-  }));
-  await expectData([start(0, 'new0'), ...empty]);
-  expect(lines.filter((line) => line.includes('two ensembles'))).toEqual([]);
-});
+thorough(test.concurrent)(
+  'the loss of the last disk leads to a restore, also with a thread and a dataLogDir',
+  async (context) => {
+    const { start, empty, lines } = await fleetWithOneDisk(context, (root, name) => ({
+      ...withBackups(root),
+      thread: name === 'new1',
+      dataLogDir: join(root, `${name}-log`),
+    }));
+    await expectData([start(0, 'new0'), ...empty]);
+    expect(lines.filter((line) => line.includes('two ensembles'))).toEqual([]);
+  },
+);
 
 thorough(test.concurrent)('restarted instances wait with ensembleId, and restore without it', async (context) => {
   const { start, empty, lines, ensembleId } = await fleetWithOneDisk(context, withBackups);

@@ -12,7 +12,7 @@ import {
 } from '../../../src/index.ts';
 import { bundle } from '../../support/bundle.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { sample, THREAD_FIRST } from '../../support/thorough.ts';
+import { sample, THREAD_FIRST, thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 
 /* Nodes whose option `storage` comes or goes while they keep their `dataDir`. */
@@ -71,20 +71,23 @@ describe.each(THREAD_FIRST)('with thread %s', (thread) => {
     return { thread: { module: MODULE } };
   }
 
-  test.each(sample(Object.keys(FORMS), 2))('%s refuses to ignore its files, and to return to them', async (form) => {
-    const dataDir = temporaryDirectory('data');
-    const onFiles = { ...(await FORMS[form]()), dataDir, thread };
-    const onStorage = { ...onFiles, ...storageIn(temporaryDirectory('storage')) };
-    await write(onFiles, '/files');
-    await expectRefusal(onStorage, `move ${join(dataDir, 'version-2')} away`);
-    expect(await pathsOf(onFiles)).toEqual(['files']);
+  thorough(test.each(sample(Object.keys(FORMS), 2)))(
+    '%s refuses to ignore its files, and to return to them',
+    async (form) => {
+      const dataDir = temporaryDirectory('data');
+      const onFiles = { ...(await FORMS[form]()), dataDir, thread };
+      const onStorage = { ...onFiles, ...storageIn(temporaryDirectory('storage')) };
+      await write(onFiles, '/files');
+      await expectRefusal(onStorage, `move ${join(dataDir, 'version-2')} away`);
+      expect(await pathsOf(onFiles)).toEqual(['files']);
 
-    const unused = { dataDir: temporaryDirectory('unused') };
-    const elsewhere = { ...onFiles, ...unused, ...storageIn(temporaryDirectory('storage')) };
-    await write(elsewhere, '/storage');
-    await expectRefusal({ ...onFiles, ...unused }, `delete ${join(unused.dataDir, MARKER)}`);
-    expect(await pathsOf(elsewhere)).toEqual(['storage']);
-  });
+      const unused = { dataDir: temporaryDirectory('unused') };
+      const elsewhere = { ...onFiles, ...unused, ...storageIn(temporaryDirectory('storage')) };
+      await write(elsewhere, '/storage');
+      await expectRefusal({ ...onFiles, ...unused }, `delete ${join(unused.dataDir, MARKER)}`);
+      expect(await pathsOf(elsewhere)).toEqual(['storage']);
+    },
+  );
 
   test('a fleet is founded from a directory only with a storage of that directory', async () => {
     const [dataDir, other] = [temporaryDirectory('data'), temporaryDirectory('storage')];
@@ -126,7 +129,7 @@ const ENSEMBLES: Record<string, () => Promise<object[]>> = {
   },
 };
 
-test.each(Object.keys(ENSEMBLES))('%s to another storage and back, one at a time', async (form) => {
+test.each(sample(Object.keys(ENSEMBLES), 2))('%s to another storage and back, one at a time', async (form) => {
   const members = await ENSEMBLES[form]();
   const dataDirs = members.map(() => temporaryDirectory('data'));
   const optionsOf = (i: number): object => ({ ...members[i], dataDir: dataDirs[i] });

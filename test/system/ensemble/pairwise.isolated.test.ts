@@ -19,6 +19,7 @@ import {
 import { bundle } from '../../support/bundle.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { printedLines } from '../../support/printed.ts';
+import { sample } from '../../support/thorough.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 import { procedures } from '../../unit/server/thread/parts.ts';
@@ -270,7 +271,12 @@ async function restore(pair: Pair): Promise<void> {
   for (const { node } of members) expect(node.tree.exists('/before')).toBeDefined();
 }
 
-test.each(ROWS.map((row) => [row.join(', '), row] as const))('%s', async (_, features) => {
+test.each(
+  sample(
+    ROWS.map((row) => [row.join(', '), row] as const),
+    3,
+  ),
+)('%s', async (_, features) => {
   const printed = printedLines();
   const pair = new Pair(features);
   const prove = async (path: string): Promise<void> => {

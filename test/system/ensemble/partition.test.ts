@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { EnsembleNode } from '../../../src/index.ts';
 import { compareZxid } from '../../../src/index.ts';
+import { sample } from '../../support/thorough.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import { failureOf, type Writer } from './client.ts';
 import { Rig, type RigOptions } from './rig.ts';
@@ -100,31 +101,36 @@ test('a silently partitioned follower stops serving; its syncs are never stale',
 });
 
 /** Each direction of each link, and both of one server's sends or receipts. */
-test.each([
-  ['from the leader to a follower', (l: number, [a]: number[]) => [[l, a]]],
-  ['from a follower to the leader', (l: number, [a]: number[]) => [[a, l]]],
-  [
-    'all traffic from the leader',
-    (l: number, [a, b]: number[]) => [
-      [l, a],
-      [l, b],
-    ],
-  ],
-  [
-    'all traffic to the leader',
-    (l: number, [a, b]: number[]) => [
-      [a, l],
-      [b, l],
-    ],
-  ],
-  [
-    'between the followers',
-    (_l: number, [a, b]: number[]) => [
-      [a, b],
-      [b, a],
-    ],
-  ],
-] as const)('a network that drops %s: a server still serves, and no write is lost', async (_, cuts) => {
+test.each(
+  sample(
+    [
+      ['from the leader to a follower', (l: number, [a]: number[]) => [[l, a]]],
+      ['from a follower to the leader', (l: number, [a]: number[]) => [[a, l]]],
+      [
+        'all traffic from the leader',
+        (l: number, [a, b]: number[]) => [
+          [l, a],
+          [l, b],
+        ],
+      ],
+      [
+        'all traffic to the leader',
+        (l: number, [a, b]: number[]) => [
+          [a, l],
+          [b, l],
+        ],
+      ],
+      [
+        'between the followers',
+        (_l: number, [a, b]: number[]) => [
+          [a, b],
+          [b, a],
+        ],
+      ],
+    ] as const,
+    3,
+  ),
+)('a network that drops %s: a server still serves, and no write is lost', async (_, cuts) => {
   const { leader, others } = await ensemble({ tickTime: 50 });
   const writers = [1, 2, 3].map((id) => rig.writer(id, 1));
   await rig.progress(writers, 200);

@@ -5,6 +5,7 @@ import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../../src/index.ts';
 import { Lock } from '../../../src/recipes/index.ts';
 import { serverWith } from '../../compatibility/releases/release.ts';
+import { some } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { scratch } from '../../unit/operations/archive/server.ts';
 
@@ -17,7 +18,7 @@ const REFUSAL = {
 
 type Start = (more?: Partial<FleetOptions>, create?: typeof createEnsembleNode) => Promise<EnsembleNode>;
 
-describe.each(['a single server', 'an instance'])('%s', (kind) => {
+describe.each(some(['an instance'], ['a single server']))('%s', (kind) => {
   async function starter(dataDir = scratch()('data')): Promise<Start> {
     const [port] = await freePortRanges(1, 3);
     const fleet = kind === 'an instance' && {

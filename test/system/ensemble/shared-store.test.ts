@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { backup, createEnsembleNode, memoryStorage, restore } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { thorough } from '../../support/thorough.ts';
 import { waitReason } from '../../support/wait-reason.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/server-process.ts';
@@ -48,24 +49,27 @@ test.concurrent('each fleet restores its own latest backup, whoever took it', as
   );
 });
 
-test.concurrent('an empty instance waits and says why, unless its store is there and has no data', async () => {
-  const root = temporaryDirectory('store');
-  const [port] = await freePortRanges(1, 3);
-  const start = (name: string, dataDir: string, options: object) =>
-    createEnsembleNode({ name, dataDir: join(root, dataDir), discover: `127.0.0.1:${port}`, voters: 1, ...options });
-  const to = join(root, 'backups');
-  const reason = (name: string, options = {}) =>
-    waitReason((own) => start(name, `waits-${name}`, { backups: { to }, ...options, ...own }));
+thorough(test.concurrent)(
+  'an empty instance waits and says why, unless its store is there and has no data',
+  async () => {
+    const root = temporaryDirectory('store');
+    const [port] = await freePortRanges(1, 3);
+    const start = (name: string, dataDir: string, options: object) =>
+      createEnsembleNode({ name, dataDir: join(root, dataDir), discover: `127.0.0.1:${port}`, voters: 1, ...options });
+    const to = join(root, 'backups');
+    const reason = (name: string, options = {}) =>
+      waitReason((own) => start(name, `waits-${name}`, { backups: { to }, ...options, ...own }));
 
-  expect(await reason('shop')).toMatch(/cannot list the backups.*ENOENT/);
-  mkdirSync(to);
-  {
-    await using _ = await start('shop', 'first', { backups: { to, every: 1000 }, storage: memoryStorage() });
-    await eventually('an automatic backup', () => readdirSync(to).some((name) => name.startsWith('backup.')));
-  }
-  expect(await reason('blog')).toContain('has backups of shop, but none of blog');
-  expect(await reason('shop', { storage: memoryStorage() }), 'after the watch').toContain('into a custom storage');
-});
+    expect(await reason('shop')).toMatch(/cannot list the backups.*ENOENT/);
+    mkdirSync(to);
+    {
+      await using _ = await start('shop', 'first', { backups: { to, every: 1000 }, storage: memoryStorage() });
+      await eventually('an automatic backup', () => readdirSync(to).some((name) => name.startsWith('backup.')));
+    }
+    expect(await reason('blog')).toContain('has backups of shop, but none of blog');
+    expect(await reason('shop', { storage: memoryStorage() }), 'after the watch').toContain('into a custom storage');
+  },
+);
 
 test.concurrent('a live restore is followed by a backup, without waiting for the interval', async () => {
   const [dataDir, to] = [temporaryDirectory('data'), temporaryDirectory('store')];

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, type MockInstance, onTestFinishe
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, tcpTransport } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { sample, THREAD_FIRST, thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/server-process.ts';
 
@@ -53,17 +54,28 @@ async function occupy(port: number) {
   return { [Symbol.dispose]: () => void server.close() };
 }
 
+const BUSY_DIRECTORIES = [
+  ['single', false],
+  ['single', true],
+  ['fleet', false],
+  ['member', false],
+  ['join', false],
+] as const;
+
+const BUSY_PORTS = [
+  ['single', 'admin', false],
+  ['single', 'client', true],
+  ['fleet', 'admin', true],
+  ['fleet', 'client', false],
+  ['fleet', 'discovery', false],
+  ['member', 'admin', false],
+] as const;
+
 describe.concurrent('without a logger', () => {
   beforeAll(() => void (emitted = vi.spyOn(console, 'error').mockImplementation(() => {})));
   afterAll(() => Promise.all(singles).then(() => emitted.mockRestore()));
 
-  test.for([
-    ['single', false],
-    ['single', true],
-    ['fleet', false],
-    ['member', false],
-    ['join', false],
-  ] as const)('a directory in use is named (%s, thread: %s)', async ([form, thread]) => {
+  test.for(sample(BUSY_DIRECTORIES, 3))('a directory in use is named (%s, thread: %s)', async ([form, thread]) => {
     const [[port], dataDir] = [await freePortRanges(1, 4), directory()];
     await using _holder = createEnsembleNode({ id: 1, servers: [{ id: 1, ...at(1) }], standalone: true, dataDir });
     await _holder.start();
@@ -72,14 +84,7 @@ describe.concurrent('without a logger', () => {
     );
   });
 
-  test.for([
-    ['single', 'admin', false],
-    ['single', 'client', true],
-    ['fleet', 'admin', true],
-    ['fleet', 'client', false],
-    ['fleet', 'discovery', false],
-    ['member', 'admin', false],
-  ] as const)('a port in use is named (%s, %s, thread: %s)', async ([form, name, thread]) => {
+  test.for(sample(BUSY_PORTS, 4))('a port in use is named (%s, %s, thread: %s)', async ([form, name, thread]) => {
     const [port] = await freePortRanges(1, 4);
     const busy = name === 'discovery' ? port : port + 3;
     using _holder = await occupy(busy);
@@ -89,17 +94,22 @@ describe.concurrent('without a logger', () => {
     expect(warning).not.toContain('discover');
   });
 
-  test.for(['fleet', 'member'] as const)('an election port in use is named (%s)', async (form) => {
+  test.for(sample(['fleet', 'member'] as const, 2))('an election port in use is named (%s)', async (form) => {
     const [port] = await freePortRanges(1, 4);
     using _holder = await occupy(port + 2);
     expect(await warningOf(FORMS[form](port), `${port + 1} and ${port + 2} on ${host}`)).toContain('Stop any process');
   });
 
-  test.for([
-    [false, true, 'no leader among the voters .*Start a majority'],
-    [true, true, 'no leader among the voters .*Start a majority'],
-    [true, undefined, 'it has no data, and founds no ensemble until every voter has answered.*"initialize"'],
-  ] as const)(
+  test.for(
+    sample(
+      [
+        [false, true, 'no leader among the voters .*Start a majority'],
+        [true, true, 'no leader among the voters .*Start a majority'],
+        [true, undefined, 'it has no data, and founds no ensemble until every voter has answered.*"initialize"'],
+      ] as const,
+      2,
+    ),
+  )(
     'a static member names the voters that it waits for (thread: %s, autocreate: %s)',
     async ([thread, autocreate, reason]) => {
       const ports = await freePortRanges(3, 3);
@@ -117,7 +127,7 @@ describe.concurrent('without a logger', () => {
     );
   });
 
-  test('a thread whose module hangs is named', async () => {
+  thorough(test)('a thread whose module hangs is named', async () => {
     const module = `data:text/javascript,await new Promise(() => setInterval(() => {}, 1000))`;
     const [port] = await freePortRanges(1, 4);
     expect(await warningOf({ ...FORMS.member(port), thread: { module } }, 'its thread has not')).toContain(
@@ -133,30 +143,25 @@ async function start(options: object): Promise<EnsembleNode> {
   return node;
 }
 
-test.for([false, true])(
-  'a directory that went from a single server to a fleet says so (thread: %s)',
-  async (thread) => {
-    const root = directory();
-    const dataDir = join(root, '0');
-    const discover = (await freePortRanges(3, 3)).map((port) => `${host}:${port}`);
-    const alone = await start({ dataDir });
-    await alone.session.create('/kept');
-    await alone.shutdown();
-    const fleet = await Promise.all(
-      ['0', '1', '2'].map((name) => start({ name: 'default', discover, dataDir: join(root, name) })),
-    );
-    await Promise.all(fleet.map((node) => node.stop()));
+test.for(THREAD_FIRST)('a directory that went from a single server to a fleet says so (thread: %s)', async (thread) => {
+  const root = directory();
+  const dataDir = join(root, '0');
+  const discover = (await freePortRanges(3, 3)).map((port) => `${host}:${port}`);
+  const alone = await start({ dataDir });
+  await alone.session.create('/kept');
+  await alone.shutdown();
+  const fleet = await Promise.all(
+    ['0', '1', '2'].map((name) => start({ name: 'default', discover, dataDir: join(root, name) })),
+  );
+  await Promise.all(fleet.map((node) => node.stop()));
 
-    await expect(start({ dataDir, thread })).rejects.toMatchObject({
-      code: 'FOREIGN',
-      message: expect.stringMatching(
-        /cannot run as a single server.*set the option discover.*members DATA_DIR --force/,
-      ),
-    });
-    expect(await run('members', dataDir, '--force')).toMatchObject({ code: 0 });
-    expect((await start({ dataDir, thread })).tree.exists('/kept')).toBeDefined();
-  },
-);
+  await expect(start({ dataDir, thread })).rejects.toMatchObject({
+    code: 'FOREIGN',
+    message: expect.stringMatching(/cannot run as a single server.*set the option discover.*members DATA_DIR --force/),
+  });
+  expect(await run('members', dataDir, '--force')).toMatchObject({ code: 0 });
+  expect((await start({ dataDir, thread })).tree.exists('/kept')).toBeDefined();
+});
 
 test('a standalone member needs a transport of its own to reach the voters in its directory', async () => {
   const servers = (await freePortRanges(3, 3)).map((port, i) => ({ id: i + 1, ...at(port) }));

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { bundle } from '../../support/bundle.ts';
 import { sendRequests } from '../../support/busy-application.mjs';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { some } from '../../support/thorough.ts';
+import { some, thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { InstanceProcess } from '../../unit/operations/fleet/instance-process.ts';
 import type { Commands } from './instance.ts';
@@ -44,7 +44,7 @@ test.each(some([true], [false]))('a flag of V8 is changed only under load (manag
   await eventually('the default', async () => (await flags()).at(-1) === '--semi-space-growth-factor=2');
 });
 
-test("the application's heap refuses no small write", async () => {
+thorough(test)("the application's heap refuses no small write", async () => {
   // V8 chooses these sizes in such a container.
   const instance = start(512, 256, { heap: 217 }, ['--max-semi-space-size=1', '--expose-gc']);
   // The budget learns of the heap from a full collection.

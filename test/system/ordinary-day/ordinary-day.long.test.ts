@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import * as recipes from 'zab-ensemble/recipes';
 import * as testing from 'zab-ensemble/testing';
-import { seedCount } from '../../support/thorough.ts';
+import { sample, seedCount } from '../../support/thorough.ts';
 import { APPLICATIONS } from './applications.ts';
 import { type Counts, runDay } from './day.ts';
 
@@ -27,13 +27,15 @@ const BOUNDS: Readonly<Record<string, Partial<Counts>>> = {
 
 const SEEDS = Array.from({ length: seedCount(1, 5) }, (_, i) => i + 1);
 
-it.each(Object.keys(APPLICATIONS).flatMap((name) => SEEDS.map((seed) => [name, seed] as const)))(
-  'an ordinary day of %s is uneventful (seed %i)',
-  async (name, seed) => {
-    const { counts, warnings } = await runDay({ ...recipes, ...testing }, APPLICATIONS[name], seed);
-    const { 'slowest share, %': leastShare, ...limits } = { ...QUIET, ...BOUNDS[name] };
-    expect(counts['slowest share, %']).toBeGreaterThanOrEqual(leastShare);
-    for (const [count, limit] of Object.entries(limits))
-      expect.soft(counts[count as keyof Counts], [count, ...warnings].join('\n')).toBeLessThanOrEqual(limit);
-  },
-);
+it.each(
+  sample(
+    Object.keys(APPLICATIONS).flatMap((name) => SEEDS.map((seed) => [name, seed] as const)),
+    5,
+  ),
+)('an ordinary day of %s is uneventful (seed %i)', async (name, seed) => {
+  const { counts, warnings } = await runDay({ ...recipes, ...testing }, APPLICATIONS[name], seed);
+  const { 'slowest share, %': leastShare, ...limits } = { ...QUIET, ...BOUNDS[name] };
+  expect(counts['slowest share, %']).toBeGreaterThanOrEqual(leastShare);
+  for (const [count, limit] of Object.entries(limits))
+    expect.soft(counts[count as keyof Counts], [count, ...warnings].join('\n')).toBeLessThanOrEqual(limit);
+});

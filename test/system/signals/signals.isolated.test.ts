@@ -5,7 +5,7 @@ import { fleetOf } from '../../../src/operations/fleet/autopilot-service.ts';
 import { listFiles, readText } from '../../repo/files.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
-import { THREAD_FIRST } from '../../support/thorough.ts';
+import { sample, THREAD_FIRST } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { ask } from '../../unit/operations/admin/http.ts';
 import { CONDITIONS } from './conditions.ts';
@@ -29,7 +29,7 @@ const splitsShown = ({ sim, running }: WatchedFleet, canMonitor = true) =>
 describe.runIf(has('promtool')).each(THREAD_FIRST)('thread: %s', (thread) => {
   const threadLatency = thread ? ([0.5, 0.5] as const) : undefined;
 
-  test.for(Object.entries(CONDITIONS))('%s', async ([, condition]) => {
+  test.for(sample(Object.entries(CONDITIONS), 3))('%s', async ([, condition]) => {
     const { options, prepare, cause, rises, falls, events, warning, alerts } = condition;
     using fleet = new WatchedFleet({ ensemble: options, threadLatency });
     const { sim, lines } = fleet;

@@ -7,7 +7,7 @@ import { createEnsembleNode, systemClock } from '../../../src/index.ts';
 import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
 import { InstanceFile } from '../../../src/operations/fleet/instance-file.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { thorough } from '../../support/thorough.ts';
+import { sample, thorough } from '../../support/thorough.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { run } from './server-process.ts';
 
@@ -139,7 +139,7 @@ async function expectOneEnsemble(ids: readonly number[]): Promise<void> {
   expect(seen).toEqual(ids.map(() => [ids, 'kept', running[0].ensembleId]));
 }
 
-test.each(['emptied', 'quarantined'])(
+test.each(sample(['emptied', 'quarantined'], 2))(
   'a survivor that is %s gets the data from the other',
   { timeout: LIMIT },
   async (how) => {
@@ -171,7 +171,7 @@ test.each(['emptied', 'quarantined'])(
   },
 );
 
-test('a list that omitted a survivor can be corrected', { timeout: LIMIT }, async () => {
+thorough(test)('a list that omitted a survivor can be corrected', { timeout: LIMIT }, async () => {
   const servers = await ensemble(3);
   await Promise.all(running.map((node) => node.stop()));
   await force(1, '1');

@@ -2,6 +2,7 @@ import { afterAll, describe, expect, it, vi } from 'vitest';
 import { Ensemble } from '../../../src/cli/subtree/ensemble.ts';
 import { OPEN_ACL, READ_ACL } from '../../../src/index.ts';
 import { SharedMap, text } from '../../../src/recipes/index.ts';
+import { thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from './in-process.ts';
 import { drained, HOUR, keysOf, queueAt } from './recipe-states.ts';
@@ -128,7 +129,7 @@ describe('the jobs of a queue', () => {
   });
 });
 
-it('copies every job once, with its id and its error, while workers move them', async () => {
+thorough(it)('copies every job once, with its id and its error, while workers move them', async () => {
   const queue = queueAt(node.session, '/moving');
   const ids = Array.from({ length: 1000 }, (_, n) => `${n}`);
   await Promise.all(ids.map((id) => queue.put(id, { id })));

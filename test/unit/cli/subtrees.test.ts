@@ -4,6 +4,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { formatZxid, OPEN_ACL, openAt, READ_ACL } from '../../../src/index.ts';
 import { runChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { thorough } from '../../support/thorough.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { run } from './in-process.ts';
@@ -234,7 +235,7 @@ describe('the manual', () => {
     return runChild('sh', ['-ec', commands], { cwd: home });
   };
 
-  it('undoes a deleteall that took several transactions', async () => {
+  thorough(it)('undoes a deleteall that took several transactions', async () => {
     await importing(exportOf('/app', many('/app')));
     await createVariety(session, '/app/variety');
     for (const path of ['secret/child', 'secret', 'read-only'])

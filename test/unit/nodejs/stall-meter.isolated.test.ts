@@ -2,6 +2,7 @@ import { createHook } from 'node:async_hooks';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { StallMeter } from '../../../src/nodejs/stall-meter.ts';
+import { sample } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 
 function started() {
@@ -36,7 +37,7 @@ test('a busy event loop is not sampled in every turn', async () => {
   expect(state.callbacks).toBeLessThan(2500);
 });
 
-test.each([0, 100])('a stall after %d turns is reported once, with its whole length', async (turns) => {
+test.each(sample([0, 100], 2))('a stall after %d turns is reported once, with its whole length', async (turns) => {
   const { stalls } = started();
   for (let i = 0; i < turns; i++) await turn();
   // The short stall causes a further report, which would repeat the long one if that counted twice.

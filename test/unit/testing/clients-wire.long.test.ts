@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Session } from '../../../src/api/session.ts';
 import type { WatchEvent, Watcher, WatchOptions } from '../../../src/api/watches.ts';
 import { ZabError } from '../../../src/base/model/errors.ts';
+import { thorough } from '../../support/thorough.ts';
 import { type ClientRun, type ClientRunOptions, clientRun, conclude, PLAN } from './clients-rig.ts';
 
 /*
@@ -210,7 +211,7 @@ describe('sessions', () => {
     expect([rule, what]).toEqual(['SessionExpiry', expect.stringContaining('was expired locally after 0 ms')]);
   });
 
-  test('one that the client never abandons', async () => {
+  thorough(test)('one that the client never abandons', async () => {
     const lies = saying((state, say) => (state === 'expired' ? undefined : say(state)));
     const { rule, what } = await broken(lies, { plan: { timeout: [2, 3] } });
     expect([rule, what]).toEqual(['NoHang', expect.stringContaining('is still suspended')]);

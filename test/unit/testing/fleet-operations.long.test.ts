@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { createSimulation, type Fault } from 'zab-ensemble/testing';
 import { runSeed } from '../../../src/testing/explore/run.ts';
 import { shrink } from '../../simulation/sim/failing-runs.ts';
+import { sample } from '../../support/thorough.ts';
 
 async function started(options = {}) {
   const sim = createSimulation({ seed: 1, fleet: true, ...options });
@@ -78,17 +79,22 @@ describe('a simulated fleet', () => {
 });
 
 describe("an operator's fault", () => {
-  test.each<[Omit<Fault, 'at'>, number, string, number]>([
-    [{ kind: 'deploy', how: 'rolling', servers: [2] }, 3, '1,2,3', 3],
-    [{ kind: 'deploy', how: 'surge', servers: [2] }, 3, '4,5,6', 4],
-    [{ kind: 'deploy', how: 'blueGreen', servers: [2] }, 3, '4,5,6', 6],
-    [{ kind: 'scaleOut', servers: [1, 2] }, 3, '1,2,3,4,5', 5],
-    [{ kind: 'scaleIn', servers: [1, 2, 3] }, 5, '3,4,5', 5],
-    [{ kind: 'lostDisk', servers: [2] }, 3, '1,3,4', 3],
-    [{ kind: 'lostDisk', how: 'shutdown', servers: [3] }, 3, '1,2,4', 3],
-    [{ kind: 'machineLoss', how: 'permanent', servers: [1] }, 4, '2,3,5,6', 4],
-    [{ kind: 'newAddress', how: 'swap', servers: [1, 2, 3] }, 3, '1,2,3', 3],
-  ])('%j takes %i instances to %s', async (fault, servers, after, peak) => {
+  test.each<[Omit<Fault, 'at'>, number, string, number]>(
+    sample(
+      [
+        [{ kind: 'deploy', how: 'rolling', servers: [2] }, 3, '1,2,3', 3],
+        [{ kind: 'deploy', how: 'surge', servers: [2] }, 3, '4,5,6', 4],
+        [{ kind: 'deploy', how: 'blueGreen', servers: [2] }, 3, '4,5,6', 6],
+        [{ kind: 'scaleOut', servers: [1, 2] }, 3, '1,2,3,4,5', 5],
+        [{ kind: 'scaleIn', servers: [1, 2, 3] }, 5, '3,4,5', 5],
+        [{ kind: 'lostDisk', servers: [2] }, 3, '1,3,4', 3],
+        [{ kind: 'lostDisk', how: 'shutdown', servers: [3] }, 3, '1,2,4', 3],
+        [{ kind: 'machineLoss', how: 'permanent', servers: [1] }, 4, '2,3,5,6', 4],
+        [{ kind: 'newAddress', how: 'swap', servers: [1, 2, 3] }, 3, '1,2,3', 3],
+      ],
+      3,
+    ),
+  )('%j takes %i instances to %s', async (fault, servers, after, peak) => {
     const starts: number[] = [];
     let most = 0;
     const { failure } = await runSeed(1, {

@@ -5,7 +5,7 @@ import { createTestEnsemble } from 'zab-ensemble/testing';
 import { bundle } from '../../support/bundle.ts';
 import { runChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { some } from '../../support/thorough.ts';
+import { some, thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { afterFailure, KINDS } from './listener-program.ts';
 
@@ -30,13 +30,15 @@ async function run(runner: string, args: readonly string[], ending: string): Pro
   return [code, stdout + stderr];
 }
 
-test.for(
-  some(
-    [
-      ['vitest', 'leaves it open', VITEST, '', /Errors {2}4 errors/],
-      ['node:test', 'closes its ensemble', NODE_TEST, 'await ensemble.close();', /# pass 0\n# fail 4\n/],
-    ],
-    [['vitest', 'closes its ensemble', VITEST, 'await ensemble.close();', /Tests {2}4 failed \(4\)/]],
+thorough(
+  test.for(
+    some(
+      [
+        ['vitest', 'leaves it open', VITEST, '', /Errors {2}4 errors/],
+        ['node:test', 'closes its ensemble', NODE_TEST, 'await ensemble.close();', /# pass 0\n# fail 4\n/],
+      ],
+      [['vitest', 'closes its ensemble', VITEST, 'await ensemble.close();', /Tests {2}4 failed \(4\)/]],
+    ),
   ),
 )('the error of a listener fails a test of %s that %s', async ([runner, , args, ending, summary]) => {
   const [code, output] = await run(runner, args, ending);

@@ -4,7 +4,7 @@ import { voterIds } from '../../../src/operations/fleet/policy.ts';
 import { Lock } from '../../../src/recipes/index.ts';
 import { createTestEnsemble, type TestEnsemble, type TestEnsembleOptions } from '../../../src/testing/index.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
-import { some } from '../../support/thorough.ts';
+import { sample, some } from '../../support/thorough.ts';
 
 async function start(options?: TestEnsembleOptions) {
   const ensemble = await createTestEnsemble({ fleet: true, ...options });
@@ -42,24 +42,27 @@ test('a call waits for a quorum', async () => {
   expect(ensemble.node(3).tree.exists('/a')).toBeDefined();
 });
 
-test.for(['stop', 'isolate', 'shutdown'] as const)('spares replace two leaders after %s, which return', async (how) => {
-  const ensemble = await start({ size: 5, clientPorts: true });
-  const gone = [];
-  while (gone.length < 2) {
-    const leader = await ensemble.leader();
-    gone.push(leader.id);
-    await (how === 'shutdown' ? leader.shutdown({ timeout: 60_000 }) : ensemble[how](leader.id));
-    // A shutdown passes the vote on before the node stops.
-    expect(voterIds(leader.members.servers).includes(leader.id)).toBe(how !== 'shutdown');
-  }
-  expect([...gone, ...(await votersOf(ensemble))].sort()).toEqual([1, 2, 3, 4, 5]);
-  const client = await connect(ensemble.connectString);
-  await client.create('/a');
-  await client.close();
-  for (const id of gone) await (how === 'isolate' ? ensemble.heal() : ensemble.restart(id));
-  expect((await ensemble.leader()).members.servers).toHaveLength(5);
-  for (const id of gone) expect(ensemble.node(id).tree.exists('/a')).toBeDefined();
-});
+test.for(sample(['stop', 'isolate', 'shutdown'] as const, 3))(
+  'spares replace two leaders after %s, which return',
+  async (how) => {
+    const ensemble = await start({ size: 5, clientPorts: true });
+    const gone = [];
+    while (gone.length < 2) {
+      const leader = await ensemble.leader();
+      gone.push(leader.id);
+      await (how === 'shutdown' ? leader.shutdown({ timeout: 60_000 }) : ensemble[how](leader.id));
+      // A shutdown passes the vote on before the node stops.
+      expect(voterIds(leader.members.servers).includes(leader.id)).toBe(how !== 'shutdown');
+    }
+    expect([...gone, ...(await votersOf(ensemble))].sort()).toEqual([1, 2, 3, 4, 5]);
+    const client = await connect(ensemble.connectString);
+    await client.create('/a');
+    await client.close();
+    for (const id of gone) await (how === 'isolate' ? ensemble.heal() : ensemble.restart(id));
+    expect((await ensemble.leader()).members.servers).toHaveLength(5);
+    for (const id of gone) expect(ensemble.node(id).tree.exists('/a')).toBeDefined();
+  },
+);
 
 test('an expiry ends a hold, and node.session continues', async () => {
   const ensemble = await start({ size: 4 });

@@ -2,7 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Lock } from 'zab-ensemble/recipes';
 import { explore, type Fault, replay, type Scenario } from 'zab-ensemble/testing';
 import { runSeed } from '../../../src/testing/explore/run.ts';
-import { some } from '../../support/thorough.ts';
+import { sample, some } from '../../support/thorough.ts';
 
 /** A scenario that ends when its work is done, which takes some milliseconds without a fault. */
 const brief: Scenario = async (sim) => {
@@ -112,13 +112,18 @@ async function writes(role: string, fault: Partial<Fault>, duration = 1000, seed
 }
 
 describe.each(some(['follower'], ['leader', 'client']))('a fault aims at a %s that writes', (role) => {
-  test.for([
-    ['isolate', 'beforeReply', '/a unknown'],
-    ['crash', 'beforeReply', '/a'],
-    ['pause', 'beforeReply', '/a'],
-    ['isolate', 'afterReply', '/a /b unknown'],
-    ['crash', 'afterReply', '/a /b'],
-  ])('%s %s', async ([kind, how, seen]) => {
+  test.for(
+    sample(
+      [
+        ['isolate', 'beforeReply', '/a unknown'],
+        ['crash', 'beforeReply', '/a'],
+        ['pause', 'beforeReply', '/a'],
+        ['isolate', 'afterReply', '/a /b unknown'],
+        ['crash', 'afterReply', '/a /b'],
+      ],
+      3,
+    ),
+  )('%s %s', async ([kind, how, seen]) => {
     for (const seed of [1, 2, 3, 4]) expect(await writes(role, { kind, how }, 1000, seed)).toEqual([seen, 'ab']);
   });
 });

@@ -7,6 +7,7 @@ import { STAT_WORDS } from '../../../src/tree/store/row.ts';
 import { ACL_KEY } from '../../../src/tree/store/znode-table.ts';
 import { ZnodeTree } from '../../../src/tree/tree.ts';
 import { TreeLoader } from '../../../src/tree/tree-loader.ts';
+import { thorough } from '../../support/thorough.ts';
 import { create, del, Rig, session, set, text } from './support.ts';
 
 /** More than have strings and a `Map`, which are loaded by records. */
@@ -87,7 +88,7 @@ test('znodes loaded from bytes equal those loaded from records', () => {
   expect(fast.tree.lastZxid).toEqual(Long.fromBits(9, 9, true));
 });
 
-test('a tree that is expected to be large is the same, also after changes of its first znodes', () => {
+thorough(test)('a tree that is expected to be large is the same, also after changes of its first znodes', () => {
   const plain = load(file, true);
   const large = load(file, true, 1 << 20);
   expect(large.counts.encoded).toBeGreaterThan(plain.counts.encoded + 100_000);

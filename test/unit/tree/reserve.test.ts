@@ -4,6 +4,7 @@ import { idPrefixOf } from '../../../src/base/model/recipe-names.ts';
 import type { MultiOp, WriteRequest } from '../../../src/base/model/records.ts';
 import { footprintOf } from '../../../src/tree/footprint.ts';
 import { manifestOf } from '../../../src/tree/sections.ts';
+import { sample } from '../../support/thorough.ts';
 import { check, create, del, Rig, set, text } from './support.ts';
 
 const MIB = 2 ** 20;
@@ -83,7 +84,7 @@ test('a new leader grants no second reserve', () => {
   expect(footprintOf(rig.tree)).toBeLessThanOrEqual(budget.bytes + MIB);
 });
 
-test.each([1, 2, 3])('random writes keep the ceiling, and leave room for bookkeeping (seed %i)', (seed) => {
+test.each(sample([1, 2, 3], 3))('random writes keep the ceiling, and leave room for bookkeeping (seed %i)', (seed) => {
   const { rig, budget, err } = full(300, 10_000);
   let state = seed;
   const below = (bound: number): number => ((state = (Math.imul(state, 1664525) + 1013904223) >>> 0) >>> 8) % bound;

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { connect, type Session, ZabError } from '../../../../src/index.ts';
 import { RunningChild } from '../../../support/children.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { eventually, within } from '../../../support/waiting.ts';
 import { failureOf } from '../../../system/ensemble/client.ts';
 import { PortRig } from '../../server/client-port/rig.ts';
@@ -85,7 +86,7 @@ test('ten thousand pipelined calls are batched and settle in order', async () =>
   expect(versions.filter((_, i) => i % 2 === 1)).toEqual(Array.from({ length: 5000 }, (_, i) => 2 * i));
 });
 
-test('a process exits when its session is closed, has expired, or was never opened', async () => {
+thorough(test)('a process exits when its session is closed, has expired, or was never opened', async () => {
   rig = await PortRig.start({ voters: 1 });
   const script = join(import.meta.dirname, 'leaves.ts');
   const child = new RunningChild(process.execPath, ['--import', 'tsx', script, String(rig.port(1))], {

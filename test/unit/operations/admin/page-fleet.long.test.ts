@@ -198,7 +198,7 @@ thorough(test.runIf(has('chromium')).each([false, true]))(
   },
 );
 
-describe.each([false, true])('the embedding application (thread: %s)', (thread) => {
+describe.each(THREAD_FIRST)('the embedding application (thread: %s)', (thread) => {
   thorough(test.runIf(has('chromium')))(
     'has its writes, sessions and watches on the page of each instance',
     async () => {
@@ -263,7 +263,7 @@ describe.each([false, true])('the embedding application (thread: %s)', (thread) 
   });
 });
 
-test('the overview responds while the application is blocked, and does not know its watches', async () => {
+thorough(test)('the overview responds while the application is blocked, and does not know its watches', async () => {
   const [node] = await startFleet(1, { thread: true, voters: 1 });
   node.watch('/a', () => {});
   const url = `http://127.0.0.1:${node.ports.admin}/api/overview`;

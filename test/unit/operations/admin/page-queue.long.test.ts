@@ -138,7 +138,7 @@ test.runIf(has('chromium'))('one gesture concerns one job, and the page names it
   expect(posts).toEqual(['discard', 'retry', 'discard']);
 });
 
-test.runIf(has('chromium'))(
+thorough(test.runIf(has('chromium')))(
   'no row moves after an action, so quick clicks reach the jobs that they aim at',
   async () => {
     const { page, queue, open, card } = await start();

@@ -289,7 +289,7 @@ thorough(test)('100,000 elements give a small response', async () => {
   }
 });
 
-test('a listing survives the deletion of the children that it has not reached', async () => {
+thorough(test)('a listing survives the deletion of the children that it has not reached', async () => {
   const { node, recipe } = await start();
   const map = await SharedMap.open(node, '/map', { codec: int });
   const keys = Array.from({ length: 20_000 }, (_, i) => `${i}`);

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { checkData } from '../../../../src/cli/inspect.ts';
 import { backup, createEnsembleNode, MemoryNetwork, openAt, restore, systemClock } from '../../../../src/index.ts';
+import { sample } from '../../../support/thorough.ts';
 import { run } from '../../cli/in-process.ts';
 import { unpack, writeFiles } from '../../io/storage/datadirs.ts';
 import { createEach, logsOf, scratch, withServer } from './server.ts';
@@ -31,13 +32,18 @@ async function expectRefused(dataDir: string, reason: RegExp): Promise<void> {
   await expect(check(dataDir)).rejects.toThrow(reason);
 }
 
-it.each<[string, (logs: string[]) => unknown]>([
-  ['every log file is deleted', (logs) => logs.map((log) => rmSync(log))],
-  ['the first log file is deleted', (logs) => rmSync(logs[0])],
-  ['the log of an epoch in the middle is deleted', (logs) => rmSync(logs[1])],
-  ['the last log file is deleted', (logs) => rmSync(logs[2])],
-  ['the last log file is truncated', (logs) => truncateSync(logs[2], 100)],
-])('refuses a directory where %s', async (_, damage) => {
+it.each<[string, (logs: string[]) => unknown]>(
+  sample(
+    [
+      ['every log file is deleted', (logs) => logs.map((log) => rmSync(log))],
+      ['the first log file is deleted', (logs) => rmSync(logs[0])],
+      ['the log of an epoch in the middle is deleted', (logs) => rmSync(logs[1])],
+      ['the last log file is deleted', (logs) => rmSync(logs[2])],
+      ['the last log file is truncated', (logs) => truncateSync(logs[2], 100)],
+    ],
+    2,
+  ),
+)('refuses a directory where %s', async (_, damage) => {
   const dataDir = scratch()('data');
   await createEach({ dataDir }, '/a', '/b', '/c');
   damage(logsOf(dataDir));

@@ -10,7 +10,7 @@ import { InstanceFile } from '../../../../src/operations/fleet/instance-file.ts'
 import { forceMembers } from '../../../../src/operations/zoo-cfg/forced-members.ts';
 import { recoverFrom } from '../../../../src/testing/explore/disk-check.ts';
 import { Past } from '../../../simulation/scenarios/past.ts';
-import { some } from '../../../support/thorough.ts';
+import { sample, some } from '../../../support/thorough.ts';
 import { run } from '../../cli/in-process.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 import { singleServerFiles } from '../fleet/data.ts';
@@ -83,7 +83,7 @@ async function seedOn(disk: LabDisk): Promise<string> {
   return outcome;
 }
 
-describe.each(ENDS)('after %s', (end) => {
+describe.each(sample(ENDS, 2))('after %s', (end) => {
   const into =
     (source: string, dataLogDir?: string): Command =>
     (disk) =>

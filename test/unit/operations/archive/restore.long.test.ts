@@ -13,6 +13,7 @@ import {
   systemClock,
 } from '../../../../src/index.ts';
 import { Lock } from '../../../../src/recipes/index.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { snappyStream } from '../../io/storage/snappy.ts';
 import { createEach, scratch, withServer } from './server.ts';
 
@@ -30,7 +31,7 @@ function clockAt(wall: number): Clock {
   };
 }
 
-it('accepts a backup of any name, compressed or not, and writes the same files each time', async () => {
+thorough(it)('accepts a backup of any name, compressed or not, and writes the same files each time', async () => {
   const at = scratch();
   await createEach({ dataDir: at('old') }, '/a');
   const { file, ...made } = await backup(at('old'), at('backups'));

@@ -6,7 +6,7 @@ import { StateSink } from '../../../../src/operations/archive/state-sink.ts';
 import { backupName } from '../../../../src/operations/archive/store/backup-names.ts';
 import { download } from '../../../../src/operations/archive/store/download.ts';
 import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbeat.ts';
-import { some } from '../../../support/thorough.ts';
+import { sample, some, thorough } from '../../../support/thorough.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
@@ -43,7 +43,7 @@ test.each(['read', 'list'] as const)('a %s that lags within the contract causes 
   expect(stored(rig).length).toBeLessThanOrEqual(3);
 });
 
-test.each(['read', 'list'] as const)(
+test.each(sample(['read', 'list'] as const, 2))(
   'a %s that lags for a minute costs neither the file nor a second one',
   async (method) => {
     using rig = prepare(3);
@@ -162,15 +162,18 @@ test('refused deletions are reported, fail no backup, and are made up for', asyn
   await within(rig, 10_000, () => stored(rig).length === 2);
 });
 
-test.each(['list', 'write', 'read', 'remove'])('backups continue after a %s that never completes', async (method) => {
-  using rig = prepare(3);
-  rig.store[method] = never;
-  rig.bootAll();
-  await logs(rig, `waiting for the store of backups to ${method}`);
-  delete rig.store[method];
-  await logs(rig, WROTE, 5);
-  await within(rig, 10_000, () => stored(rig).length === 2);
-});
+test.each(sample(['list', 'write', 'read', 'remove'], 2))(
+  'backups continue after a %s that never completes',
+  async (method) => {
+    using rig = prepare(3);
+    rig.store[method] = never;
+    rig.bootAll();
+    await logs(rig, `waiting for the store of backups to ${method}`);
+    delete rig.store[method];
+    await logs(rig, WROTE, 5);
+    await within(rig, 10_000, () => stored(rig).length === 2);
+  },
+);
 
 test.each(['list', 'read'])('a restore says that it waits for a %s, and repeats it', async (method) => {
   using rig = prepare(3, true);
@@ -183,7 +186,7 @@ test.each(['list', 'read'])('a restore says that it waits for a %s, and repeats 
   await logs(rig, 'founded from');
 });
 
-test('a store that needs a minute before it returns anything of a file can be restored from', async () => {
+thorough(test)('a store that needs a minute before it returns anything of a file can be restored from', async () => {
   using rig = prepare(3, true);
   const name = addBackup(rig.sim, rig.store);
   const read = rig.store.read.bind(rig.store);

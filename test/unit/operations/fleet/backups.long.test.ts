@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { epochOf } from '../../../../src/base/model/zxid.ts';
 import { clockEpoch } from '../../../../src/server/replica/restored-state.ts';
-import { THREAD_FIRST } from '../../../support/thorough.ts';
+import { sample, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups, withSingleServer } from './data.ts';
 import { within } from './steps.ts';
@@ -102,10 +102,15 @@ test('a fleet restores no backup of a fleet with another name', async () => {
   expect(linesWith(rig, 'founded from')).toEqual([expect.stringMatching(`${name}. Later writes are lost$`)]);
 });
 
-test.each([
-  ['list', 'cannot list the backups'],
-  ['read', 'cannot restore a backup: the store cannot read'],
-] as const)('a store that cannot %s does not count as empty', async (method, reason) => {
+test.each(
+  sample(
+    [
+      ['list', 'cannot list the backups'],
+      ['read', 'cannot restore a backup: the store cannot read'],
+    ] as const,
+    2,
+  ),
+)('a store that cannot %s does not count as empty', async (method, reason) => {
   using rig = prepare(3, true);
   addBackup(rig.sim, rig.store);
   rig.store.broken.add(method);
@@ -139,19 +144,22 @@ test('nor does one whose backups are all corrupt, or one that only some instance
   expect(rig.fleet.ensembleId).toBeUndefined();
 });
 
-test('empty instances wait for their ensemble instead of restoring, and join it even if the store is down', async () => {
-  using rig = prepare(3, true);
-  rig.bootAll();
-  await within(rig, 20_000, () => stored(rig).length > 0);
-  const [, ...down] = rig.instances;
-  for (const instance of down) rig.crash(instance);
-  for (let i = 0; i < 3; i++) rig.boot(rig.add());
-  await rig.kernel.sleep(15_000);
-  rig.store.broken.add('list');
-  for (const instance of [...down, rig.add()]) rig.boot(instance);
-  await rig.settle();
-  expect(linesWith(rig, 'founded from')).toEqual([]);
-});
+thorough(test)(
+  'empty instances wait for their ensemble instead of restoring, and join it even if the store is down',
+  async () => {
+    using rig = prepare(3, true);
+    rig.bootAll();
+    await within(rig, 20_000, () => stored(rig).length > 0);
+    const [, ...down] = rig.instances;
+    for (const instance of down) rig.crash(instance);
+    for (let i = 0; i < 3; i++) rig.boot(rig.add());
+    await rig.kernel.sleep(15_000);
+    rig.store.broken.add('list');
+    for (const instance of [...down, rig.add()]) rig.boot(instance);
+    await rig.settle();
+    expect(linesWith(rig, 'founded from')).toEqual([]);
+  },
+);
 
 test('an instance with data is ready only when a second voter has that', async () => {
   using rig = prepare(3);

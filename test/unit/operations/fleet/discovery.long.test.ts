@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Sockets } from '../../../../src/seams/sockets.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
-import { thorough } from '../../../support/thorough.ts';
+import { sample, thorough } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* How instances find each other and their own addresses, in simulated time. */
@@ -38,7 +38,7 @@ thorough(test)('30 instances form one ensemble without a reconfiguration', async
   expect(rig.proposals).toEqual([]);
 });
 
-test.each([1, 2, 3, 4, 5, 6])(
+test.each(sample([1, 2, 3, 4, 5, 6], 3))(
   '10 instances that start at random times all tolerate a failure soon (seed %i)',
   async (seed) => {
     using rig = new FleetRig({ seed, voters: 3 });

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { SimVolume } from '../../../simulation/sim/volume.ts';
-import { some, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
+import { sample, some, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import { FleetRig, type RigOptions } from './fleet-rig.ts';
 
 const MIB = 2 ** 20;
@@ -54,11 +54,14 @@ test.each(THREAD_FIRST)('the volumes of a quorum set the budget, and one is name
   expect(budgets()).toEqual(everywhere(8));
 });
 
-test.each([20 * MIB, Number.POSITIVE_INFINITY])('a memoryBudget of %d is not lowered', async (memoryBudget) => {
-  const { small, write } = await fleet({ memoryBudget });
-  await write(60);
-  expect(small.node!.metrics().memoryBudget ?? Number.POSITIVE_INFINITY).toBe(memoryBudget);
-});
+test.each(sample([20 * MIB, Number.POSITIVE_INFINITY], 2))(
+  'a memoryBudget of %d is not lowered',
+  async (memoryBudget) => {
+    const { small, write } = await fleet({ memoryBudget });
+    await write(60);
+    expect(small.node!.metrics().memoryBudget ?? Number.POSITIVE_INFINITY).toBe(memoryBudget);
+  },
+);
 
 test('an observer with a small volume has no say, and does not blame itself', async () => {
   const { rig, small, other, set, write } = await fleet();
@@ -98,7 +101,7 @@ const CROWDINGS = some<[role: string, size: number]>(
   ],
 );
 
-test.each(CROWDINGS)('a crowded volume at a %s voter of %d instances refuses nothing', async (role, size) => {
+thorough(test.each(CROWDINGS))('a crowded volume at a %s voter of %d instances refuses nothing', async (role, size) => {
   const { rig, withRole, set, leave, warnings } = await roomy(size);
   const [crowded] = withRole(role);
   leave(crowded, 36);

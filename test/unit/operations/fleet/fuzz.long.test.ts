@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { PROTOCOL } from '../../../../src/operations/fleet/protocol.ts';
 import { type Address, MAX_PORT } from '../../../../src/server/membership/instance-address.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
+import { sample } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 import { type Conversation, framed, PORT, Stranger } from './stranger.ts';
 
@@ -167,14 +168,17 @@ test.each(SEEDS)('bad bytes before, during and after authentication disturb no i
   await rig.settle();
 });
 
-test.each(SEEDS)('unusual statuses interrupt no member, and prevent no later join: seed %i', async (seed) => {
-  using rig = await fleet(seed, 3);
-  await sendOddStatuses(rig, new Stranger(rig));
-  expect(rig.instances.map((one) => rig.of(one).interruptions)).toEqual([0, 0, 0]);
-  rig.boot(rig.add());
-  await rig.settle();
-  await restart(rig);
-});
+test.each(sample(SEEDS, 3))(
+  'unusual statuses interrupt no member, and prevent no later join: seed %i',
+  async (seed) => {
+    using rig = await fleet(seed, 3);
+    await sendOddStatuses(rig, new Stranger(rig));
+    expect(rig.instances.map((one) => rig.of(one).interruptions)).toEqual([0, 0, 0]);
+    rig.boot(rig.add());
+    await rig.settle();
+    await restart(rig);
+  },
+);
 
 test('a ballot with the highest possible round leaves no record that prevents a start', async () => {
   using rig = new FleetRig({ seed: 1, voters: 3 });

@@ -4,7 +4,7 @@ import { FAILURE_MEMORY } from '../../../../src/operations/fleet/survey.ts';
 import { Lock } from '../../../../src/recipes/index.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { Ailments } from '../../../simulation/sim/fleet/ailments.ts';
-import { some, THREAD_FIRST } from '../../../support/thorough.ts';
+import { sample, some, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import type { FleetRig } from './fleet-rig.ts';
 import { restart, restartFarBehind, started, within, withRole } from './steps.ts';
 
@@ -20,7 +20,7 @@ async function writesAgain(rig: FleetRig): Promise<void> {
   await within(rig, 5000, () => rig.acknowledged.length > before + rig.instances.length);
 }
 
-test.each(['following', 'leading'])(
+test.each(sample(['following', 'leading'], 2))(
   'a %s instance whose disk hangs counts as failed, and loses its vote',
   async (role) => {
     using rig = await started(5);
@@ -101,7 +101,7 @@ test('a voter loses its vote if its event loop is blocked for leaderTimeout repe
   await within(rig, 3000, () => !hasVote(rig, voter));
 });
 
-test.each(some([2900], [1300, 3500, 6000]))(
+thorough(test.each(some([2900], [1300, 3500, 6000])))(
   'one pause of %i ms is one failure, and a second one is flapping',
   async (ms) => {
     using rig = await started(3, { writes: false });

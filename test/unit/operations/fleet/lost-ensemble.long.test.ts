@@ -6,7 +6,7 @@ import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { recordOf } from '../../../../src/testing/fleet/memberships.ts';
 import { DATA_DIR } from '../../../../src/testing/server.ts';
 import { configText, serversIn } from '../../../../src/zab/ensemble-config.ts';
-import { some, thorough } from '../../../support/thorough.ts';
+import { sample, some, thorough } from '../../../support/thorough.ts';
 import { stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
@@ -41,26 +41,29 @@ const CASES = (['accepted', 'ensemble'] as const).flatMap((stage) =>
   (stage === 'accepted' ? some([1], [2, 3, 4]) : some([3], [1, 2, 4])).map((seed) => ({ stage, seed })),
 );
 
-test.for(CASES)('a fleet restores again if its seed is lost at the stage $stage ($seed)', async ({ stage, seed }) => {
-  using rig = new FleetRig({ seed, voters: 3, thread: seed > 2 });
-  const store = new MemoryStore();
-  const [first, ...others] = [rig.add(), rig.add(), rig.add()].sort((a, b) => a.id - b.id);
-  useBackups(rig.sim, { to: store, restore: true });
-  addBackup(rig.sim, store);
-  for (const instance of rig.instances) rig.boot(instance);
-  await within(rig, 60_000, () => others.some((one) => recordOf(one)?.accepted !== undefined));
-  const { plan } = recordOf(first)!.accepted!;
-  expect(serversIn(plan.config)).toMatchObject([{ id: first.id }]);
-  // The checks know only one history, so the seed must not begin its own.
-  first.disk.latency = { cached: [60_000, 60_000], durable: [60_000, 60_000] };
-  await within(rig, 60_000, () => others.some((one) => recordOf(one)?.[stage] !== undefined));
-  rig.sim.checks.ledger.forgot(replace(rig, first, seed % 2 === 0).id);
-  await within(rig, 120_000, () => rig.instances.every((one) => recordOf(one)?.lost === plan.id));
-  rig.fleet.ensembleId = undefined;
-  for (const { id } of rig.instances) rig.sim.checks.ledger.forgot(id);
-  await rig.settle();
-  for (const { tree } of rig.instances) expect(tree!.has('/kept')).toBe(true);
-});
+test.for(sample(CASES, 2))(
+  'a fleet restores again if its seed is lost at the stage $stage ($seed)',
+  async ({ stage, seed }) => {
+    using rig = new FleetRig({ seed, voters: 3, thread: seed > 2 });
+    const store = new MemoryStore();
+    const [first, ...others] = [rig.add(), rig.add(), rig.add()].sort((a, b) => a.id - b.id);
+    useBackups(rig.sim, { to: store, restore: true });
+    addBackup(rig.sim, store);
+    for (const instance of rig.instances) rig.boot(instance);
+    await within(rig, 60_000, () => others.some((one) => recordOf(one)?.accepted !== undefined));
+    const { plan } = recordOf(first)!.accepted!;
+    expect(serversIn(plan.config)).toMatchObject([{ id: first.id }]);
+    // The checks know only one history, so the seed must not begin its own.
+    first.disk.latency = { cached: [60_000, 60_000], durable: [60_000, 60_000] };
+    await within(rig, 60_000, () => others.some((one) => recordOf(one)?.[stage] !== undefined));
+    rig.sim.checks.ledger.forgot(replace(rig, first, seed % 2 === 0).id);
+    await within(rig, 120_000, () => rig.instances.every((one) => recordOf(one)?.lost === plan.id));
+    rig.fleet.ensembleId = undefined;
+    for (const { id } of rig.instances) rig.sim.checks.ledger.forgot(id);
+    await rig.settle();
+    for (const { tree } of rig.instances) expect(tree!.has('/kept')).toBe(true);
+  },
+);
 
 test('empty instances stay while an instance has data or does not respond', async () => {
   using rig = await withOneSurvivor();
@@ -81,28 +84,30 @@ test('they return to their ensemble when an instance with its data does', async 
   expect(ensemblesOf(rig)).toEqual(new Set([rig.fleet.ensembleId]));
 });
 
-test.for(some(['currentEpoch'], ['log.1', 'snapshot.100000001']))('an instance that has got %s stays', async (name) => {
-  using rig = await withOneSurvivor();
-  rig.empty[0].disk.put(`${DATA_DIR}/version-2/${name}`, new Uint8Array(1));
-  replace(rig, rig.survivor);
-  await rig.kernel.sleep(60_000);
-  expect(ensemblesOf(rig)).toEqual(new Set([rig.fleet.ensembleId]));
-});
-
-test.for(some([[true, 'The store has no backup']], [[false, 'set the option backups without restore: false']]))(
-  'without a backup they wait, and say what can help (restore: %s)',
-  async ([restore, advice]) => {
-    using rig = await withOneSurvivor(restore);
-    rig.store.entries.clear();
-    await rig.kernel.sleep(5000);
+thorough(test.for(some(['currentEpoch'], ['log.1', 'snapshot.100000001'])))(
+  'an instance that has got %s stays',
+  async (name) => {
+    using rig = await withOneSurvivor();
+    rig.empty[0].disk.put(`${DATA_DIR}/version-2/${name}`, new Uint8Array(1));
     replace(rig, rig.survivor);
-    await rig.kernel.sleep(10_000);
-    rig.lines.length = 0;
-    await rig.kernel.sleep(120_000);
-    expect(hasLogged(rig, advice)).toBe(true);
-    expect(rig.lines.filter((line) => line.includes('--force'))).toEqual([]);
+    await rig.kernel.sleep(60_000);
+    expect(ensemblesOf(rig)).toEqual(new Set([rig.fleet.ensembleId]));
   },
 );
+
+thorough(
+  test.for(some([[true, 'The store has no backup']], [[false, 'set the option backups without restore: false']])),
+)('without a backup they wait, and say what can help (restore: %s)', async ([restore, advice]) => {
+  using rig = await withOneSurvivor(restore);
+  rig.store.entries.clear();
+  await rig.kernel.sleep(5000);
+  replace(rig, rig.survivor);
+  await rig.kernel.sleep(10_000);
+  rig.lines.length = 0;
+  await rig.kernel.sleep(120_000);
+  expect(hasLogged(rig, advice)).toBe(true);
+  expect(rig.lines.filter((line) => line.includes('--force'))).toEqual([]);
+});
 
 thorough(test)('if the backup vanishes, neither they nor their replacements found an empty ensemble', async () => {
   using rig = await withOneSurvivor();

@@ -56,14 +56,16 @@ async function fleetOf(size: number, options: object = {}) {
 
 const statusOf = (instances: readonly Producer[]) => Promise.all(instances.map((one) => one.call('status')));
 
-test.each(
-  some(
-    [{ thread: true, into: 'queue', value: 'text' }],
-    [
-      { thread: false, into: 'map', value: 'objects' },
-      { thread: false, into: 'queue', value: 'text' },
-      { thread: true, into: 'map', value: 'objects' },
-    ],
+thorough(
+  test.each(
+    some(
+      [{ thread: true, into: 'queue', value: 'text' }],
+      [
+        { thread: false, into: 'map', value: 'objects' },
+        { thread: false, into: 'queue', value: 'text' },
+        { thread: true, into: 'map', value: 'objects' },
+      ],
+    ),
   ),
 )('a producer without a consumer kills no instance: %j', async ({ thread, into, value }) => {
   const { start } = await fleetOf(3, { thread });
@@ -110,7 +112,7 @@ test.each(some(['stop'], ['kill']))('after a deletion and a %s, a start needs li
   expect((await start(0, 64).call('status')).memoryBudgetUsed).toBeLessThan(10_000);
 });
 
-test.each(some(['session'], ['node']))('a map that does not fit is refused at open: %s', async (through) => {
+thorough(test.each(some(['session'], ['node'])))('a map that does not fit is refused at open: %s', async (through) => {
   const instance = (await fleetOf(1, { memoryBudget: 20e6 })).start(0, 64);
   await expect(instance.call('openLate', 900, through)).rejects.toThrow(
     /QUOTA_EXCEEDED \/late: the map was not opened/,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbeat.ts';
-import { some, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
+import { sample, some, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups, withSingleServer } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
@@ -37,35 +37,43 @@ test('it restores its backup, also beside those of another fleet', async () => {
   expect(linesWith(rig, `founded from ${name}`)).toHaveLength(1);
 });
 
-test.each(some([true], [false]))('a restore resumes by itself after a crash at any step (power: %s)', async (power) => {
-  for (let step = 1, hasCrashed = true; hasCrashed; step++) {
-    using rig = new FleetRig({ seed: step, voters: 1 });
-    const [instance, store] = [rig.add(), new MemoryStore()];
-    useBackups(rig.sim, { to: store });
-    addBackup(rig.sim, store);
-    hasCrashed = false;
-    instance.disk.crashAt(step, 'torn', () => {
-      hasCrashed = true;
-      rig.sim.crash(instance.id, { power });
-    });
-    rig.boot(instance);
-    await within(rig, 30_000, () => hasCrashed || instance.isReady);
-    if (hasCrashed) rig.boot(instance);
-    await within(rig, 30_000, () => instance.isReady);
-    expect(instance.node!.tree.exists('/kept')).toBeDefined();
-  }
-});
+thorough(test.each(some([true], [false])))(
+  'a restore resumes by itself after a crash at any step (power: %s)',
+  async (power) => {
+    for (let step = 1, hasCrashed = true; hasCrashed; step++) {
+      using rig = new FleetRig({ seed: step, voters: 1 });
+      const [instance, store] = [rig.add(), new MemoryStore()];
+      useBackups(rig.sim, { to: store });
+      addBackup(rig.sim, store);
+      hasCrashed = false;
+      instance.disk.crashAt(step, 'torn', () => {
+        hasCrashed = true;
+        rig.sim.crash(instance.id, { power });
+      });
+      rig.boot(instance);
+      await within(rig, 30_000, () => hasCrashed || instance.isReady);
+      if (hasCrashed) rig.boot(instance);
+      await within(rig, 30_000, () => instance.isReady);
+      expect(instance.node!.tree.exists('/kept')).toBeDefined();
+    }
+  },
+);
 
-test.each([
-  ['backups of another name', otherName, 'has backups of blog, but none of shop'],
-  [
-    'only a heartbeat',
-    ({ store }) => writeHeartbeat(store, 'shop', { ensembleId: '0123456789abcdef', time: 1, period: 3000 }),
-    'alive.shop.0123456789abcdef shows that it has run',
-  ],
-  ['no listing', ({ store }) => store.broken.add('list'), 'cannot list the backups'],
-  ['no write', ({ store }) => store.broken.add('write'), 'cannot write to the store of backups'],
-])('it waits beside a store with %s, until restore is false', async (_, arrange, reason) => {
+test.each(
+  sample(
+    [
+      ['backups of another name', otherName, 'has backups of blog, but none of shop'],
+      [
+        'only a heartbeat',
+        ({ store }) => writeHeartbeat(store, 'shop', { ensembleId: '0123456789abcdef', time: 1, period: 3000 }),
+        'alive.shop.0123456789abcdef shows that it has run',
+      ],
+      ['no listing', ({ store }) => store.broken.add('list'), 'cannot list the backups'],
+      ['no write', ({ store }) => store.broken.add('write'), 'cannot write to the store of backups'],
+    ],
+    3,
+  ),
+)('it waits beside a store with %s, until restore is false', async (_, arrange, reason) => {
   using rig = withDefaults();
   await arrange(rig);
   rig.bootAll();
@@ -122,11 +130,16 @@ test('an instance that joins writes no mark', async () => {
   expect(written.filter((name) => name.startsWith('founder'))).toEqual([]);
 });
 
-test.each([
-  [0, undefined],
-  [2, undefined],
-  [1, false],
-])('a store that founder %i does not share stops the founding (restore: %s)', async (index, restore) => {
+test.each(
+  sample(
+    [
+      [0, undefined],
+      [2, undefined],
+      [1, false],
+    ],
+    2,
+  ),
+)('a store that founder %i does not share stops the founding (restore: %s)', async (index, restore) => {
   using rig = withDefaults();
   const alone = rig.instances.toSorted((a, b) => a.id - b.id)[index];
   for (const instance of rig.instances) {

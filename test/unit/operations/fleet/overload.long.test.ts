@@ -34,7 +34,7 @@ function healsInTime({ network, kernel, instances }) {
   );
 }
 
-test('silent instances are not retried all to all, and serve within 3 s of the outage', async () => {
+thorough(test)('silent instances are not retried all to all, and serve within 3 s of the outage', async () => {
   using rig = await started();
   for (const { machine } of rig.instances) rig.network.isolate(machine.id);
   // Two ports of each voter, every 2 s, account for 3.

@@ -3,6 +3,7 @@ import { type FleetOverview, fleetOverview } from '../../../../src/operations/ad
 import { fleetOf } from '../../../../src/operations/fleet/autopilot-service.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { SimVolume } from '../../../simulation/sim/volume.ts';
+import { sample, THREAD_FIRST } from '../../../support/thorough.ts';
 import type { FleetRig } from './fleet-rig.ts';
 import { restart, restartFarBehind, shutDownSlowly, started, within, withRole } from './steps.ts';
 
@@ -17,7 +18,7 @@ const problemsIn = ({ instances }: FleetOverview) =>
 
 const UNKNOWN = { problems: null, isSpare: null };
 
-describe.each([false, true])('thread: %s', (thread) => {
+describe.each(THREAD_FIRST)('thread: %s', (thread) => {
   test('every instance shows the same voters, spares and decisions', async () => {
     using rig = await started(4, { thread });
     const added = rig.add();
@@ -86,7 +87,7 @@ test('needs no application thread', async () => {
   expect(problemsIn(await seenBy(rig, withRole(rig, 'observing')))).toEqual({});
 });
 
-test.each(['following', 'observing', 'leading'])('shows the hung disk of a %s instance', async (role) => {
+test.each(sample(['following', 'observing', 'leading'], 3))('shows the hung disk of a %s instance', async (role) => {
   using rig = await started(5);
   const hung = withRole(rig, role);
   const witness = rig.instances.findLast(({ server }) => server!.role === 'observing')!;

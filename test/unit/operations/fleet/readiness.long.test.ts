@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
+import { sample } from '../../../support/thorough.ts';
 import { shutDownSlowly, started, within, withRole } from './steps.ts';
 
 /* What /readyz and `node.readiness()` say in each state of an instance. All times are simulated. */
@@ -13,7 +14,7 @@ function stateOf({ host, node }: SimInstance): string {
 /** From the first to the third failed probe of examples/fleet/kubernetes.yaml, in ms. */
 const PROBE_WINDOW = 4000;
 
-describe.each([false, true])('thread: %s', (thread) => {
+describe.each(sample([false, true], 2))('thread: %s', (thread) => {
   test('a new instance is not ready before it has replaced a dead voter', async () => {
     using rig = await started(3, { thread });
     rig.destroy(withRole(rig, 'following'), 'power');

@@ -6,7 +6,7 @@ import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode } from '../../../../src/index.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
-import { thorough } from '../../../support/thorough.ts';
+import { sample, thorough } from '../../../support/thorough.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 import { DIRECTIONS, FAULTS, HANDSHAKE_RECORDS, type Link, PORTS, type Port, Relay, recordsOf } from './relay.ts';
 
@@ -117,7 +117,7 @@ test.for(cases)(
   },
 );
 
-test.for(FAULTS)('a record that is %s closes a new connection to any port', async (fault) => {
+test.for(sample(FAULTS, 2))('a record that is %s closes a new connection to any port', async (fault) => {
   const victims = new Map<string, Link[]>(PORTS.flatMap((name) => DIRECTIONS.map((way) => [`${name} ${way}`, []])));
   const isHit = (key: string): boolean => victims.get(key)!.some((link) => link.isTampered);
   relay.onLink = (link) => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { incompatibilityOf, PROTOCOL } from '../../../../src/operations/fleet/protocol.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import type { Deployment } from '../../../simulation/sim/fleet/environment.ts';
-import { THREAD_FIRST } from '../../../support/thorough.ts';
+import { sample, THREAD_FIRST, thorough } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* Which releases run in one fleet, in simulated time. `test/compatibility/interop` runs the real ones. */
@@ -55,7 +55,7 @@ test('an upgrade from the previous release and its rollback refuse nobody', asyn
   expect(linesWith(rig, /is refused|release/)).toEqual([]);
 });
 
-test.each(THREAD_FIRST)(
+thorough(test.each(THREAD_FIRST))(
   'a rollout that skips a release stops at its first instance, and a restart of all completes it (thread: %s)',
   async (thread) => {
     using rig = await started(OLDER, thread);
@@ -82,7 +82,7 @@ test('empty instances neither join an older fleet nor found another beside it', 
   expect(linesWith(rig, /waiting to start/).at(-1)).toMatch(TOO_OLD);
 });
 
-test.each(['its own', 'an empty'])(
+test.each(sample(['its own', 'an empty'], 2))(
   'an older instance on %s directory is refused, and delays no other',
   async (disk) => {
     using rig = await started(CURRENT);

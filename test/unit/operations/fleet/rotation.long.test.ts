@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import type { Deployment } from '../../../simulation/sim/fleet/environment.ts';
 import { rotation } from '../../../simulation/sim/fleet/rollout.ts';
-import { some } from '../../../support/thorough.ts';
+import { sample, some } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* The secrets of a fleet and their rotation, in simulated time. */
@@ -95,15 +95,20 @@ test.each(
   await expectRefused(rig, { secret });
 });
 
-test.each<[Deployment, Deployment, RegExp]>([
-  [
-    NEW,
-    { secret: 'other' },
-    /authentication failed, so check the options name and secret\. Start the others, or remove/,
-  ],
-  [NEW, { secret: ['other', 'more'] }, /a new secret can come first only once every instance accepts it/],
-  [NEW, { secret: 'secret\n' }, /the secrets differ only in surrounding white space, such as a trailing newline/],
-])('next to %j, an instance with %j is refused with the cause', async (members, wrong, cause) => {
+test.each<[Deployment, Deployment, RegExp]>(
+  sample(
+    [
+      [
+        NEW,
+        { secret: 'other' },
+        /authentication failed, so check the options name and secret\. Start the others, or remove/,
+      ],
+      [NEW, { secret: ['other', 'more'] }, /a new secret can come first only once every instance accepts it/],
+      [NEW, { secret: 'secret\n' }, /the secrets differ only in surrounding white space, such as a trailing newline/],
+    ],
+    3,
+  ),
+)('next to %j, an instance with %j is refused with the cause', async (members, wrong, cause) => {
   using rig = await started(members);
   await expectRefused(rig, wrong);
   expect(rig.lines.filter((line) => line.includes('waiting to start')).at(-1)).toMatch(cause);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { voterIds } from '../../../../src/operations/fleet/policy.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
-import { THREAD_FIRST } from '../../../support/thorough.ts';
+import { sample, THREAD_FIRST } from '../../../support/thorough.ts';
 import { FleetRig, type RigOptions } from './fleet-rig.ts';
 
 /* Identical instances in simulated time. Every test also has the invariants of the simulator, such as OneEnsemble. */
@@ -74,7 +74,7 @@ test('empty instances do not bootstrap while a discovered instance is unreachabl
 });
 
 // One of the two is not the proposer.
-test.each([0, 1])(
+test.each(sample([0, 1], 2))(
   'a stale address that only instance %i discovers delays the bootstrap until it is dropped',
   async (i) => {
     using rig = new FleetRig({ seed: 1, voters: 3 });

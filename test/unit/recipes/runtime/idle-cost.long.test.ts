@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Queue, Schedule, SharedMap, text } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
+import { sample } from '../../../support/thorough.ts';
 import { ACTIVITIES, type Activity, aborted, type Part } from '../support/activities.ts';
 import { Meter } from '../support/meter.ts';
 import { numbered } from '../support/queue-bed.ts';
@@ -60,7 +61,7 @@ async function fleetOf(activity: Activity) {
   return { meters, errors, add };
 }
 
-it.each(Object.entries({ ...ACTIVITIES, ...WAITING }))(
+it.each(sample(Object.entries({ ...ACTIVITIES, ...WAITING }), 4))(
   'the idle cost of %s does not grow with their number',
   async (name, activity) => {
     const { meters, errors, add } = await fleetOf(activity);

@@ -47,7 +47,7 @@ describe.each(Object.entries(rooms))('%s', (_room, rules) => {
   });
 });
 
-const always = [deployments, locks, map, queues, shares].map((rules) => Object.entries(rules)[0]);
+const always = [deployments, queues].map((rules) => Object.entries(rules)[0]);
 const others = Object.values(rooms)
   .flatMap((rules) => Object.entries(rules))
   .filter(([, rule]) => !always.some(([, one]) => one === rule));

@@ -1,6 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { bodyOf, type RawClient } from '../../../compatibility/interop/raw.ts';
+import { sample } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { HostileRig } from './hostile/rig.ts';
 import { ok, PortRig } from './rig.ts';
@@ -60,17 +61,22 @@ it('a flood of listings after a write is answered completely, in batches', async
 });
 
 const read = { op: 4, path: '/large', watch: false } as const;
-it.each([
-  ['reads after a write', LARGE, create('/other'), read],
-  ['reads after a sync', LARGE, { op: 9, path: '/' }, read],
-  [
-    'reads after the write of their data',
-    '',
-    { op: 5, path: '/large', data: octetsFromText(LARGE), version: -1 },
-    read,
-  ],
-  ['multiReads after a write', LARGE, create('/other'), { op: 22, ops: new Array(10).fill(read) }],
-])('a flood of large %s is answered completely', async (_, text, first, repeated) => {
+it.each(
+  sample(
+    [
+      ['reads after a write', LARGE, create('/other'), read],
+      ['reads after a sync', LARGE, { op: 9, path: '/' }, read],
+      [
+        'reads after the write of their data',
+        '',
+        { op: 5, path: '/large', data: octetsFromText(LARGE), version: -1 },
+        read,
+      ],
+      ['multiReads after a write', LARGE, create('/other'), { op: 22, ops: new Array(10).fill(read) }],
+    ],
+    3,
+  ),
+)('a flood of large %s is answered completely', async (_, text, first, repeated) => {
   rig = await PortRig.start({ voters: 3, maxSessionTimeout: 60_000 });
   const client = await rig.client();
   ok(await client.call(create('/large', text)));

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { OPEN_ACL } from '../../../../src/tree/acl.ts';
 import { type AnyRequest, bodyOf, frameOf, requestOf } from '../../../compatibility/interop/raw.ts';
-import { sample, some } from '../../../support/thorough.ts';
+import { sample, some, thorough } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { type Case, fatalCases, requestCases } from './hostile/cases.ts';
 import { handshakes, outcomeOf } from './hostile/handshakes.ts';
@@ -68,7 +68,7 @@ async function wrong(foe: Foe, cases: readonly Case[]): Promise<string[]> {
 const at = test.each<Role>(['leader', 'follower']);
 
 // A follower forwards its writes, so those reach the leader too.
-test.each(some<Role>(['follower'], ['leader']))(
+thorough(test.each(some<Role>(['follower'], ['leader'])))(
   'a %s answers every operation that has an invalid field, is truncated or has trailing bytes, alone and in a multi',
   async (role) => {
     const cases = requestCases();

@@ -2,6 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import type { Storage } from '../../../../src/index.ts';
 import { bodyOf, frameOf, requestOf } from '../../../compatibility/interop/raw.ts';
+import { thorough } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { ok, PortRig } from './rig.ts';
 
@@ -196,7 +197,7 @@ it('disconnects a client with too many unread events', async () => {
   ok(await writer.ping());
 });
 
-it('closes a connection that sends nothing, and a half-closed one', async () => {
+thorough(it)('closes a connection that sends nothing, and a half-closed one', async () => {
   rig = await PortRig.start({ voters: 1, tickTime: 100 });
   const mute = await rig.dial();
   const halfOpen = await rig.client(1, { timeout: 400 });

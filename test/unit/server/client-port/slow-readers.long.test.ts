@@ -6,7 +6,7 @@ import { ProcessMemory } from '../../../../src/nodejs/host-memory.ts';
 import { bodyOf, RawClient } from '../../../compatibility/interop/raw.ts';
 import { resetThresholds } from '../../../simulation/sim/tiny-sizes.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
-import { some } from '../../../support/thorough.ts';
+import { some, thorough } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 
 afterEach(() => {
@@ -38,22 +38,25 @@ async function setUp() {
   return { node, isExhausted, warnings, address: `127.0.0.1:${node.ports.client}` };
 }
 
-test('clients that read get replies far beyond their share, one at a time, and the events meanwhile', async () => {
-  const { node, warnings, address } = await setUp();
-  const sessions = await Promise.all(Array.from({ length: 5 }, () => connect(address)));
-  let [events, mostUnsent] = [0, 0];
-  for (const session of sessions) session.watch(`/jobs/0${NAME}`, () => events++);
-  await Promise.all(sessions.map((session) => session.exists('/')));
-  const lists = sessions.map((session) => session.getChildren('/jobs'));
-  for (let i = 0; i < 5; i++) {
-    await node.session.setData(`/jobs/0${NAME}`, '');
-    mostUnsent = Math.max(mostUnsent, node.metrics().clientBytesToSend);
-  }
-  expect((await Promise.all(lists)).map(({ children }) => children.length)).toEqual(Array(5).fill(60));
-  await eventually('all events', () => events === 25 || warnings.length > 0);
-  expect([warnings, mostUnsent < 24_000_000]).toEqual([[], true]);
-  await Promise.all(sessions.map((session) => session.close()));
-});
+thorough(test)(
+  'clients that read get replies far beyond their share, one at a time, and the events meanwhile',
+  async () => {
+    const { node, warnings, address } = await setUp();
+    const sessions = await Promise.all(Array.from({ length: 5 }, () => connect(address)));
+    let [events, mostUnsent] = [0, 0];
+    for (const session of sessions) session.watch(`/jobs/0${NAME}`, () => events++);
+    await Promise.all(sessions.map((session) => session.exists('/')));
+    const lists = sessions.map((session) => session.getChildren('/jobs'));
+    for (let i = 0; i < 5; i++) {
+      await node.session.setData(`/jobs/0${NAME}`, '');
+      mostUnsent = Math.max(mostUnsent, node.metrics().clientBytesToSend);
+    }
+    expect((await Promise.all(lists)).map(({ children }) => children.length)).toEqual(Array(5).fill(60));
+    await eventually('all events', () => events === 25 || warnings.length > 0);
+    expect([warnings, mostUnsent < 24_000_000]).toEqual([[], true]);
+    await Promise.all(sessions.map((session) => session.close()));
+  },
+);
 
 test.each(
   some(

@@ -13,6 +13,7 @@ import {
   SharedValue,
 } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
+import { sample } from '../../../support/thorough.ts';
 
 /* A shutdown finishes the writes that it has accepted. */
 
@@ -71,7 +72,7 @@ const SOURCES: Record<string, (node: EnsembleNode) => Source | Promise<Source>> 
   },
 };
 
-describe.each(Object.entries(SOURCES))('on %s', (name, sourceOf) => {
+describe.each(sample(Object.entries(SOURCES), 2))('on %s', (name, sourceOf) => {
   const cases = Object.entries(name === 'keepSession' ? RECIPES : { ...RECIPES, ...CALLS });
 
   test.each(cases)('%s is finished', async (_name, prepare) => {
