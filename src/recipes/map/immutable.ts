@@ -1,3 +1,4 @@
+import { type Octets, octetsFromBytes, unpooledBytes } from '../../base/util/bytes.ts';
 import { MAX_JSON_DEPTH } from '../../base/util/json.ts';
 import type { Size } from '../../base/util/memory-account.ts';
 
@@ -158,7 +159,16 @@ function freeze(value: unknown, walk: Walk): Copier | undefined {
   return copier;
 }
 
+/** A Buffer up to this size is kept as a string, which saves about 200 bytes of heap. */
+const SMALL_BUFFER = 1024;
+
+const ofOctets =
+  (octets: Octets): Copier =>
+  () =>
+    unpooledBytes(octets);
+
 function ofBinary(value: ArrayBuffer | ArrayBufferView): Copier {
+  if (Buffer.isBuffer(value) && value.length <= SMALL_BUFFER) return ofOctets(octetsFromBytes(value));
   const own = 'buffer' in value && value.byteLength < value.buffer.byteLength ? copyOfBinary(value) : value;
   return () => copyOfBinary(own);
 }

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, onTestFinished, test } from 'vitest';
 import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
-import { json, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
+import { bytes, json, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { withoutReserve } from '../../../src/tree/budget/reserve.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { thorough } from '../../support/thorough.ts';
@@ -34,6 +34,11 @@ const entries =
     const map = await SharedMap.open(node, '/data', { codec: text });
     return (key, value) => map.set(key, value + suffix, options);
   };
+
+const binary: Use = async (node) => {
+  const map = await SharedMap.open(node, '/data', { codec: bytes });
+  return (key, value) => map.set(key, Buffer.from(value));
+};
 
 const objects: Use = async (node) => {
   const map = await SharedMap.open(node, '/data', { codec: json() });
@@ -92,6 +97,7 @@ thorough(
     ['open maps of text', 'no ttl', entries(), 20_000, 500],
     ['open maps of text', 'a ttl', entries({ ttl: HOUR }), 20_000, 500],
     ['open maps of tiny values, or of text beyond Latin-1', 'tiny', entries(), 30_000, 5],
+    ['open maps of tiny values, or of text beyond Latin-1', 'binary', binary, 30_000, 5],
     ['open maps of tiny values, or of text beyond Latin-1', 'wide', entries({}, '€'), 8000, 2000],
     ['open maps of JSON with many small objects', 'lists', objects, 4000, 0],
   ]),
