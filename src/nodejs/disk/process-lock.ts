@@ -284,7 +284,8 @@ const socketOf = (path: string, token: string): string => `${path}.${token}.sock
 function describe({ pid, boot, liveness }: Holder, own: Holder): string {
   if (boot !== own.boot && liveness?.isLocalDisk === false) return `process ${pid} of another machine`;
   if (liveness !== null && liveness.pidNamespace !== own.liveness!.pidNamespace)
-    return `process ${pid} of another container`;
+    // The permission model hides the namespace.
+    return `process ${pid}${process.permission === undefined ? '' : ', perhaps'} of another container`;
   return pid === own.pid && boot === own.boot
     ? `process ${pid}, which is this process: use the node that it has already started, or stop that node first`
     : `process ${pid}`;

@@ -15,7 +15,14 @@ const markerIn = (dataDir: string): string => join(dataDir, 'zab-ensemble.storag
 
 const TEXT = '# A node kept its data in a custom storage. The files in version-2 can be stale or empty.\n';
 
-export const hasStorageMarker = (dataDir: string): boolean => existsSync(markerIn(dataDir));
+export function hasStorageMarker(dataDir: string): boolean {
+  // This is the first access of a start. Node.js takes a path that is missing at its own start for that of a file.
+  if (process.permission?.has('fs.read', markerIn(dataDir)) === false) {
+    const message = `${dataDir} needs --allow-fs-read and --allow-fs-write, and must exist before the process starts`;
+    throw Object.assign(new Error(message), { code: 'ERR_ACCESS_DENIED' });
+  }
+  return existsSync(markerIn(dataDir));
+}
 
 export function writeStorageMarker(dataDir: string, mode: number = PRIVATE_FILE): void {
   try {

@@ -11,8 +11,7 @@ beforeAll(async () => {
 });
 
 /** Starts a node in a process that has rights for the data directory, but not for its parent. */
-async function start(options: object, ...more: string[]): Promise<string> {
-  const dataDir = temporaryDirectory('permission');
+async function start({ dataDir = temporaryDirectory('permission'), ...options }, ...more: string[]): Promise<string> {
   const program = `import(${JSON.stringify(library)})
     .then(({ createEnsembleNode }) => createEnsembleNode(${JSON.stringify({ dataDir, ...options })}))
     .then((node) => node.session.set('/a', 'b').then(() => node.shutdown()))
@@ -24,6 +23,11 @@ async function start(options: object, ...more: string[]): Promise<string> {
 
 test('a start that may not use a thread says why it needs one', async () => {
   expect(await start({})).toMatch(/^ZabError ERR_ACCESS_DENIED .*disables fsync under --permission.*--allow-worker/);
+});
+
+test('a start on a missing directory says that it must exist', async () => {
+  const dataDir = join(temporaryDirectory('permission'), 'missing');
+  expect(await start({ dataDir }, '--allow-worker')).toMatch(/ERR_ACCESS_DENIED .*missing .*must exist/);
 });
 
 test('a fleet starts with --allow-worker', async () => {
