@@ -160,7 +160,7 @@ function freeze(value: unknown, walk: Walk): Copier | undefined {
 }
 
 /** A Buffer up to this size is kept as a string, which saves about 200 bytes of heap. */
-const SMALL_BUFFER = 1024;
+const SMALL_BUFFER = 256;
 
 const ofOctets =
   (octets: Octets): Copier =>
