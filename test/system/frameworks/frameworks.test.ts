@@ -163,7 +163,7 @@ describe('Next.js', () => {
     await build(cwd);
     const args = [next(), 'start', '--hostname', HOST, '--port', '0'];
     const ended = await new RunningChild(process.execPath, args, { cwd, env: ENV }).ended();
-    expect(ended).toMatchObject({ code: 1, stderr: expect.stringContaining('EEXIST') });
+    expect(ended).toMatchObject({ code: 1, stderr: expect.stringContaining('ENOTDIR') });
   });
 
   test('keeps its node across a hot reload', async () => {
