@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CREATOR_ALL_ACL, digestId, Perms, ZabError } from 'zab-ensemble';
 import { Counter, decimal, int, json, Lock, long, SharedMap, SharedValue } from 'zab-ensemble/recipes';
-import { sample } from '../../../support/thorough.ts';
 import { replaced } from '../support/old-server.ts';
 import { numbered, QueueBed } from '../support/queue-bed.ts';
 
@@ -26,15 +25,10 @@ function observed(real) {
   return Object.assign(seen, { session: replaced(real, { multi }) });
 }
 
-describe.each(
-  sample(
-    [
-      ['in process', () => bed.open()],
-      ['over the network', () => bed.sim.connect()],
-    ],
-    2,
-  ),
-)('%s', (_name, connect) => {
+describe.each([
+  ['in process', () => bed.open()],
+  ['over the network', () => bed.sim.connect()],
+])('%s', (_name, connect) => {
   it.each([
     ['int', int, -(2 ** 31)],
     ['long', long, -(2 ** 40) - 1],
@@ -273,24 +267,16 @@ it('callers that count the same keys in a loop keep sharing one transaction', as
 describe('beside instances that increment without a pause', () => {
   const KEYS = numbered(12);
 
-  it.each(
-    sample(
-      [
-        ['an update', (map) => map.update('0', (n = 0) => -n)],
-        ['an update that reads another key', (map) => map.update('copy', () => map.get('0') ?? 0)],
-        ['expire', (map) => map.expire('0', 60_000)],
-        [
-          'a transaction on many keys',
-          (map) => map.transaction((tx) => KEYS.map((key) => tx.get(key) && tx.set(key, 0))),
-        ],
-        [
-          'an update of a counter',
-          (_map, session) => new SharedValue(session, '/n', { codec: decimal, initial: 0 }).update(() => 0),
-        ],
-      ],
-      3,
-    ),
-  )('%s from afar succeeds, and then they send only increments again', async (_what, write) => {
+  it.each([
+    ['an update', (map) => map.update('0', (n = 0) => -n)],
+    ['an update that reads another key', (map) => map.update('copy', () => map.get('0') ?? 0)],
+    ['expire', (map) => map.expire('0', 60_000)],
+    ['a transaction on many keys', (map) => map.transaction((tx) => KEYS.map((key) => tx.get(key) && tx.set(key, 0)))],
+    [
+      'an update of a counter',
+      (_map, session) => new SharedValue(session, '/n', { codec: decimal, initial: 0 }).update(() => 0),
+    ],
+  ])('%s from afar succeeds, and then they send only increments again', async (_what, write) => {
     const near = await Promise.all([1, 2, 3].map(async (id) => observed(await bed.sim.openSession(id))));
     let isOver = false;
     const loops = near.map(async ({ session }) => {

@@ -3,7 +3,6 @@ import { Perms, ZabError } from 'zab-ensemble';
 import { int, SharedMap } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { sample } from '../../../support/thorough.ts';
 
 const HOUR = 3_600_000;
 const OUTAGE = 4000;
@@ -51,7 +50,7 @@ const CALLS: Record<string, (map: Counts, other: Counts) => Promise<number>> = {
     }),
 };
 
-describe.each(sample(['node', 'session'], 2))('a map on a %s gets a write late', (source) => {
+describe.each(['node', 'session'])('a map on a %s gets a write late', (source) => {
   describe.each([
     { skew: 0, hasReading: false },
     { skew: -HOUR, hasReading: false },

@@ -19,7 +19,6 @@ import {
 } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { sample } from '../../../support/thorough.ts';
 import { replaced } from '../support/old-server.ts';
 
 let sim: Simulator;
@@ -58,15 +57,10 @@ async function shopAt(sourceAt, id = 1, options = {}) {
   return { stock, orders, mails, place };
 }
 
-describe.each(
-  sample(
-    [
-      ['a node', async (id: number) => sim.node(id)],
-      ['a network session', (id: number) => sim.client(`client ${id}`).connect()],
-    ],
-    2,
-  ),
-)('a transaction on %s', (_, sourceAt) => {
+describe.each([
+  ['a node', async (id: number) => sim.node(id)],
+  ['a network session', (id: number) => sim.client(`client ${id}`).connect()],
+])('a transaction on %s', (_, sourceAt) => {
   const shop = (id?: number, options?: object) => shopAt(sourceAt, id, options);
 
   it('makes one job for each commit, however often it is repeated', async () => {

@@ -2,7 +2,6 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { CREATOR_ALL_ACL } from 'zab-ensemble';
 import { int, keepSession, Lock, MultiLock, Semaphore, SharedMap } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
-import { sample } from '../../../support/thorough.ts';
 
 async function started() {
   const sim = createSimulation({ seed: 3 });
@@ -27,28 +26,25 @@ const LOCKS = [
   (session) => new Semaphore(session, '/lock', 1),
 ];
 
-it.each(sample(Object.entries(SOURCES), 3))(
-  'no deposit under a lock is lost in a busy map on %s',
-  async (_, sourceOf) => {
-    for (const lockOf of LOCKS) {
-      const sim = await started();
-      const sources = await Promise.all(sim.servers.map((id) => sourceOf(sim, id)));
-      const maps = await sim.run(
-        Promise.all(sources.map((source) => SharedMap.open(source, '/accounts', { codec: int }))),
-      );
-      let deposits = 0;
-      const others = maps.map(async (map, n) => {
-        for (let i = 0; deposits < 30; i++) await map.set(`customer-${n}-${i % 5}`, i);
-      });
-      const holders = maps.map(async (map, n) => {
-        for (; deposits < 30; deposits++)
-          await lockOf(sources[n]).run((fence) => map.set('ada', (map.get('ada') ?? 0) + 1, { fence }));
-      });
-      await sim.run(Promise.all([...others, ...holders]).then(() => maps[0].sync()));
-      expect(maps[0].get('ada')).toBe(deposits);
-    }
-  },
-);
+it.each(Object.entries(SOURCES))('no deposit under a lock is lost in a busy map on %s', async (_, sourceOf) => {
+  for (const lockOf of LOCKS) {
+    const sim = await started();
+    const sources = await Promise.all(sim.servers.map((id) => sourceOf(sim, id)));
+    const maps = await sim.run(
+      Promise.all(sources.map((source) => SharedMap.open(source, '/accounts', { codec: int }))),
+    );
+    let deposits = 0;
+    const others = maps.map(async (map, n) => {
+      for (let i = 0; deposits < 30; i++) await map.set(`customer-${n}-${i % 5}`, i);
+    });
+    const holders = maps.map(async (map, n) => {
+      for (; deposits < 30; deposits++)
+        await lockOf(sources[n]).run((fence) => map.set('ada', (map.get('ada') ?? 0) + 1, { fence }));
+    });
+    await sim.run(Promise.all([...others, ...holders]).then(() => maps[0].sync()));
+    expect(maps[0].get('ada')).toBe(deposits);
+  }
+});
 
 it('a map on node.session reads the tree of the node', async () => {
   const sim = await started();

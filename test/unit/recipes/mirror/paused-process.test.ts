@@ -3,7 +3,6 @@ import { keepSession, mirrorTree, SharedMap, type TreeMirror, text } from 'zab-e
 import { createSimulation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { Packet } from '../../../../src/zab/messages.ts';
-import { sample } from '../../../support/thorough.ts';
 
 /** Creates `/n/late` through a server, and from then on requires the mirror to show it or to admit its age. */
 async function writeLate(sim: Simulator, id: number, mirror: TreeMirror): Promise<void> {
@@ -70,16 +69,11 @@ describe.each([
   });
 });
 
-describe.each(
-  sample(
-    [
-      ['idle', undefined],
-      ['only receiving events', '/other'],
-      ['following constant change', '/n'],
-    ],
-    2,
-  ),
-)('a network client that is %s', (_, path) => {
+describe.each([
+  ['idle', undefined],
+  ['only receiving events', '/other'],
+  ['following constant change', '/n'],
+])('a network client that is %s', (_, path) => {
   it.each(['mirror', 'map'])('keeps the staleness of a %s near a third of its session timeout', async (kind) => {
     const sim = createSimulation({ seed: 1, servers: 1 });
     await sim.start();

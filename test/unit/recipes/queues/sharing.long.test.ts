@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { sample } from '../../../support/thorough.ts';
 import { countCalls, numbered, PATH, QueueBed } from '../support/queue-bed.ts';
 
 /* Consumers claim, count and complete their elements in shared transactions. */
@@ -9,17 +8,12 @@ const { run, open, queueOf, namesIn } = bed;
 const transactions = (): number => bed.sim.node(1).tree.lastZxid.low;
 
 describe('busy workers with a concurrency of 16', () => {
-  it.each(
-    sample(
-      [
-        [1, 'no time', () => 0, 0.3],
-        [3, 'no time', () => 0, 0.5],
-        [3, 'the same time', () => 20, 1],
-        [3, 'different times', (value: string) => (Number(value) * 7919) % 10, 1],
-      ],
-      3,
-    ),
-  )('%i of them, with jobs that take %s', async (count, _what, duration, most) => {
+  it.each([
+    [1, 'no time', () => 0, 0.3],
+    [3, 'no time', () => 0, 0.5],
+    [3, 'the same time', () => 20, 1],
+    [3, 'different times', (value: string) => (Number(value) * 7919) % 10, 1],
+  ])('%i of them, with jobs that take %s', async (count, _what, duration, most) => {
     const { sim } = bed;
     const sessions = await Promise.all(sim.servers.slice(0, count).map((id) => sim.openSession(id)));
     await run(queueOf(sessions[0]).putAll(numbered(1000)));

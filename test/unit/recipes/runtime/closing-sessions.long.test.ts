@@ -72,15 +72,10 @@ const LOOPS = Object.entries<
   },
 });
 
-describe.each(
-  sample(
-    [
-      ['in process', false],
-      ['over the network', true],
-    ],
-    2,
-  ),
-)('%s', (_, isRemote) => {
+describe.each([
+  ['in process', false],
+  ['over the network', true],
+])('%s', (_, isRemote) => {
   it.each(HOLDS)('the release of %s resolves if its session closes meanwhile', async (_, acquire) => {
     const { sim, open, sleep } = await started(isRemote);
     // A negative lead closes the session first.

@@ -11,7 +11,6 @@ import {
 } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import { footprintOf } from '../../../../src/tree/footprint.ts';
-import { sample, thorough } from '../../../support/thorough.ts';
 import { aborted } from '../support/activities.ts';
 import { BUDGET, CEILING, fillUp, fits } from '../support/full-tree.ts';
 
@@ -72,7 +71,7 @@ const STORES = Object.entries<(bed: Bed, job: Delivery<string>, result: string) 
   'tx.done': ({ results }, job, result) => results.transaction((tx) => void [tx.set(job.id, result), tx.done(job)]),
 });
 
-it.each(sample(STORES, 3))('no job that stores less with %s fails, while a producer retries', async (_, store) => {
+it.each(STORES)('no job that stores less with %s fails, while a producer retries', async (_, store) => {
   const bed = await full(Array(100).fill(x(2000)));
   let done = 0;
   bed.work((job) => store(bed, job, x(300)).then(() => done++), { concurrency: 8 });
@@ -82,7 +81,7 @@ it.each(sample(STORES, 3))('no job that stores less with %s fails, while a produ
   expect(bed.failures).toEqual([]);
 });
 
-it.each(sample(STORES, 4))(
+it.each(STORES)(
   'tiny jobs store a larger result with %s, after other writes have taken all they can',
   async (_, store) => {
     const bed = await full(Array(30).fill(x(10)));
@@ -102,14 +101,11 @@ it.each(sample(STORES, 4))(
 );
 
 it.each(
-  sample(
-    ['tx.done', 'separate writes', 'the put first'].flatMap((how) =>
-      [10, 5000].flatMap((size) =>
-        (how === 'tx.done' ? [undefined, 0, 60_000] : [undefined]).map((keep) => [how, size, keep]),
-      ),
-    ) as [string, number, number?][],
-    3,
-  ),
+  ['tx.done', 'separate writes', 'the put first'].flatMap((how) =>
+    [10, 5000].flatMap((size) =>
+      (how === 'tx.done' ? [undefined, 0, 60_000] : [undefined]).map((keep) => [how, size, keep]),
+    ),
+  ) as [string, number, number?][],
 )(
   'a chain of jobs stores a result and a successor with %s, of %i bytes and with keepId %s',
   async (how, size, keepId) => {
@@ -140,21 +136,18 @@ it.each(STORES)('jobs of 100 KB store almost as much with %s', async (_, store) 
   await bed.drained();
 });
 
-it.each(sample(STORES, 3))(
-  'a network session stores with %s, while its other writes take all they can',
-  async (_, store) => {
-    const bed = await full(Array(10).fill(x(20_000)), true);
-    const grab = () => fits(bed.session.create('/other-', x(5000), { mode: 'persistentSequential' }));
-    await bed.sim.run(async () => {
-      for (let i = 0; i < 20; i++) {
-        await using _job = await bed.jobs.take();
-        while (await grab());
-      }
-    });
-    bed.work((job) => store(bed, job, x(19_000)));
-    await bed.drained();
-  },
-);
+it.each(STORES)('a network session stores with %s, while its other writes take all they can', async (_, store) => {
+  const bed = await full(Array(10).fill(x(20_000)), true);
+  const grab = () => fits(bed.session.create('/other-', x(5000), { mode: 'persistentSequential' }));
+  await bed.sim.run(async () => {
+    for (let i = 0; i < 20; i++) {
+      await using _job = await bed.jobs.take();
+      while (await grab());
+    }
+  });
+  bed.work((job) => store(bed, job, x(19_000)));
+  await bed.drained();
+});
 
 it.each(STORES)('a consumer that calls take stores less with %s, but not more', async (name, store) => {
   const bed = await full(Array(5).fill(x(2000)));
@@ -223,7 +216,7 @@ it.each([
   expect((await sim.run(schedule.history())).at(-1)).toMatchObject({ status, attempts: 1 });
 });
 
-thorough(it)('schedules whose histories have no space keep running', async () => {
+it('schedules whose histories have no space keep running', async () => {
   const { sim, session, lines } = await full(['job'], true);
   const runs = [0, 0];
   for (const i of runs.keys())

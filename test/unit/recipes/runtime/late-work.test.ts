@@ -20,7 +20,6 @@ import {
   text,
 } from 'zab-ensemble/recipes';
 import { sleep } from '../../../../src/io/async/waits.ts';
-import { sample } from '../../../support/thorough.ts';
 import { aborted } from '../support/activities.ts';
 import { countCalls, QueueBed } from '../support/queue-bed.ts';
 
@@ -238,7 +237,7 @@ const SESSIONS: Record<string, () => Promise<Session> | Session> = {
     run(new Promise((resolve) => bed.sim.client().spawn(async ({ connect }) => resolve(await connect())))),
 };
 
-describe.each(sample(Object.keys(SESSIONS), 2))('on %s', (source) => {
+describe.each(Object.keys(SESSIONS))('on %s', (source) => {
   describe.each(Object.keys(REPLACEMENTS))('a late %s', (name) => {
     async function prepare() {
       const session = await SESSIONS[source]();

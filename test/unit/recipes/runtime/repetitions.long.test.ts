@@ -38,7 +38,7 @@ async function working(isRefused: (value: string) => boolean | Promise<boolean>,
 const gaps = (times: readonly number[]): number[] => times.slice(1).map((at, i) => Math.round((at - times[i]) / 1000));
 
 describe('a refusal for space', () => {
-  thorough(it)('prolongs the backoff of its own job up to five minutes, while other jobs succeed', async () => {
+  it('prolongs the backoff of its own job up to five minutes, while other jobs succeed', async () => {
     let wasRefused = false;
     const isRefused = (value: string) => value === 'large' || (value === 'once' && !wasRefused && (wasRefused = true));
     const { sim, queue, gapsOf } = await working(isRefused, { backoff: () => 16_000 });

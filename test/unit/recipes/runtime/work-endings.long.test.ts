@@ -4,7 +4,6 @@ import type { EnsembleNode } from 'zab-ensemble';
 import * as recipes from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { sample } from '../../../support/thorough.ts';
 
 /* Crosses every kind of work with every recipe inside it and every way to end. The manual's table has the outcomes. */
 
@@ -153,7 +152,7 @@ async function useRecipes(session: Source, work: recipes.Term) {
 
 const CASES = Object.keys(EVENTS).flatMap((event) => Object.keys(WORKS).map((kind) => [event, kind]));
 
-test.each(sample(CASES, 3))('%s: %s', async (event, kind) => {
+test.each(CASES)('%s: %s', async (event, kind) => {
   const sim = createSimulation({ seed: 7 });
   onTestFinished(() => sim.close());
   await sim.start();
