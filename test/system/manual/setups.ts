@@ -1,5 +1,4 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, type ServerSpec, type Session } from '../../../src/index.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 
@@ -64,8 +63,8 @@ async function startNewcomer(ports: Ports): Promise<void> {
 const SECRET = '7c1f09be52a4d8e6613be90a44d17bc2';
 
 /** Starts two instances of the fleet `shop`, and sets the variables with which an example becomes the third. */
-async function startFleet(): Promise<void> {
-  const discover = (await freePortRanges(3, 3)).map((port) => `${host}:${port}`).join();
+function startFleet(ports: Ports): void {
+  const discover = [2881, 2882, 2883].map((port) => `${host}:${ports[port]}`).join();
   const secret = [...SECRET].reverse().join('');
   Object.assign(process.env, { DISCOVER: discover, SECRET: secret, ZAB_CLIENT_SECRET: SECRET, DATA_DIR: './data' });
   mkdirSync('backups');
