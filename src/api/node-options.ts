@@ -152,7 +152,7 @@ export interface PortableNodeOptions {
    * write on this server then takes one round trip to the leader instead of two, and can resolve before it is visible
    * in the leader's tree.
    *
-   * @default false
+   * @default true
    */
   readonly earlyCommit?: boolean | undefined;
   /**

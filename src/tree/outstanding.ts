@@ -235,6 +235,10 @@ export class Outstanding {
       this.#created.set(session, (this.#created.get(session) ?? new Set<PendingZnode>()).add(change));
   }
 
+  createsEphemerals(session: Long): boolean {
+    return this.#created.has(session);
+  }
+
   /** The paths of the ephemerals that `session` will have. */
   ephemerals(session: Long): string[] {
     const out: string[] = [];

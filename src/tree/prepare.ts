@@ -235,6 +235,11 @@ export class Preparer {
     return this.#out.isDeleted(path);
   }
 
+  /** Whether a transaction that is not yet applied creates an ephemeral znode of the session. */
+  createsEphemerals(session: Long): boolean {
+    return this.#out.createsEphemerals(session);
+  }
+
   /** Whether a session will be open once everything prepared has been applied. */
   isOpen(sessionId: Long): boolean {
     return this.#sessions.get(sessionId)?.open ?? this.#tree.sessions.has(sessionId);

@@ -68,6 +68,8 @@ export interface LearnerExtension extends HandshakeFields {
   readonly sessionOrder?: boolean;
   /** The learner needs only the last of several consecutive COMMITs. */
   readonly cumulativeCommits?: boolean;
+  /** The learner completes a sync only when it has applied the zxid of the SYNC, so the SYNC can precede that commit. */
+  readonly syncPoints?: boolean;
   /** The zxid before `last`, if it is known. */
   readonly previous?: string;
   /** The last zxid that it knows to be committed. */

@@ -54,6 +54,7 @@ const LEARNER: Fields<LearnerExtension> = {
   storesIdentity: isFlag,
   sessionOrder: isFlag,
   cumulativeCommits: isFlag,
+  syncPoints: isFlag,
   previous: isPrintable,
   committed: isPrintable,
   canVerify: isFlag,

@@ -15,7 +15,7 @@ export const REPLICA_SETTINGS = {
   standalone: toggle({ default: false }),
   standaloneEnabled: toggle({ default: false, key: 'standaloneEnabled' }),
   election: oneOf(['fast', 'basic'], 'electionAlg'),
-  earlyCommit: toggle({ default: false, key: 'earlyCommit' }),
+  earlyCommit: toggle({ default: true, key: 'earlyCommit' }),
   selfRepair: toggle({ default: false, key: 'selfRepair' }),
   autocreate: oneOf(['unanimous', true, false], 'db.autocreate'),
 

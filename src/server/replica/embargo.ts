@@ -16,9 +16,12 @@ export const EMBARGO_SESSION: Long = Long.UONE;
 /** With more holders the list would be a large znode, and one of them would be missing anyway. */
 const MAX_LISTED = 10_000;
 
-/** Adds an embargo to the tree of the restore `zxid`, if a session of the `replaced` tree might hold something. */
-export function addEmbargo(tree: ZnodeTree, replaced: ZnodeTree, zxid: Long): void {
-  const holders = [...replaced.sessions.values()].filter(({ id }) => replaced.owners.of(id) !== undefined);
+/** Adds an embargo to the tree of the restore `zxid`, if there are sessions that might hold something. */
+export function addEmbargo(
+  tree: ZnodeTree,
+  holders: readonly { readonly id: Long; readonly timeout: number }[],
+  zxid: Long,
+): void {
   if (holders.length === 0) return;
   const timeout = holders.reduce((longest, holder) => Math.max(longest, holder.timeout), 0);
   const data = octetsFromText(holders.length > MAX_LISTED ? '' : holders.map(({ id }) => nameOf(id)).join());

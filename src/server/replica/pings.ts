@@ -1,3 +1,5 @@
+import type Long from 'long';
+import { compareZxid, counterOf } from '../../base/model/zxid.ts';
 import { Fifo } from '../../base/util/fifo.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { Contact } from '../../client/session/contact.ts';
@@ -60,6 +62,11 @@ export class Pings implements LinkExtension {
    * that preceded the ping have been applied.
    */
   #completeAt = Number.NEGATIVE_INFINITY;
+  /**
+   * At a leader: a ping that a quorum has answered, and the last proposal before it. It counts when that proposal is
+   * committed here, because a follower might have committed it before the ping.
+   */
+  #confirmed: { readonly at: number; readonly zxid: Long } | undefined;
 
   constructor(host: ExtensionHost, hasSharedClock: boolean) {
     const { peer, clock } = host;
@@ -98,7 +105,7 @@ export class Pings implements LinkExtension {
   received(record: LinkRecord, message: Carrier): void {
     if (message.type !== Packet.PING) this.#introduced(record, message);
     else if (message.touches === null) this.#pinged(record, message.extension);
-    else this.#answered(record, message.extension);
+    else this.#answered(record, message);
   }
 
   closed(link: LinkToken): void {
@@ -154,15 +161,16 @@ export class Pings implements LinkExtension {
     state.isAsked = state.wasAsked = true;
   }
 
-  #answered(record: LinkRecord, extension: PingExtension | undefined): void {
+  #answered(record: LinkRecord, { zxid, extension }: PingMessage): void {
     const state = record.part(PingTimes);
     state.confirmedAt = state.unanswered.shift() ?? state.confirmedAt;
     // No other leader was established before a quorum answered.
+    this.#countConfirmed();
     if (
       state.confirmedAt > this.#completeAt &&
       this.#isQuorum((other) => other !== undefined && other.part(PingTimes).confirmedAt >= state.confirmedAt)
     )
-      this.#completeAt = state.confirmedAt;
+      this.#confirmed ??= { at: state.confirmedAt, zxid };
     const id = this.#peer.learners.get(record.link)?.serverId;
     if (extension?.clock === undefined || !state.isAsked || typeof id !== 'number') return;
     state.isAsked = false;
@@ -172,6 +180,19 @@ export class Pings implements LinkExtension {
       const skew = `${Math.round(Math.abs(ms) / 100) / 10} s ${ms > 0 ? 'ahead of' : 'behind'} the ensemble's time`;
       this.#host.warn(`clock skew: the wall clock of server ${server} is ${skew}, the median of the voters' clocks`);
     }
+  }
+
+  /** Whether {@link publish} must be called after commits too. */
+  get awaitsCommit(): boolean {
+    return this.#confirmed !== undefined;
+  }
+
+  #countConfirmed(): void {
+    if (this.#confirmed === undefined) return;
+    const { at, zxid } = this.#confirmed;
+    if (counterOf(zxid) !== 0 && compareZxid(zxid, this.#peer.history.lastCommitted) > 0) return;
+    this.#completeAt = Math.max(this.#completeAt, at);
+    this.#confirmed = undefined;
   }
 
   #read(id: number, wall: number, since: number): void {
@@ -195,6 +216,7 @@ export class Pings implements LinkExtension {
   beginServing(): void {
     if (this.#isLeader) this.time.vote();
     this.#servingSince = this.#peer.now;
+    this.#confirmed = undefined;
     // A leader can have paused, and been replaced, before it read the acknowledgements that establish it.
     const times = [...this.#host.links.values()].map((record) => record.part(PingTimes).confirmedAt);
     if (this.#isLeader) this.#completeAt = Math.min(this.#clock.now(), ...times.filter(Number.isFinite));
@@ -205,6 +227,7 @@ export class Pings implements LinkExtension {
   /** Updates the contact. Must be called between steps, after a ping and when time has passed. */
   publish(): void {
     if (!this.#peer.serving) return;
+    this.#countConfirmed();
     this.contact.confirm(this.#isAlone ? this.#clock.now() : this.#completeAt);
     this.contact.setCutOff(this.#isCutOff());
   }

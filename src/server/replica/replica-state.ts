@@ -241,7 +241,11 @@ export class ReplicaState implements StateMachine {
   /** Stages a state from a backup like a received snapshot, as the change `zxid`. The current membership is kept. */
   stageRestored(tree: ZnodeTree, zxid: Long): void {
     markRestored(tree, zxid);
-    addEmbargo(tree, this.tree, zxid);
+    // A follower that commits early can have granted a hold whose znode is only proposed here.
+    const holders = this.#tracker!.all().filter(
+      ({ id }) => this.tree.owners.of(id) !== undefined || this.#preparer!.createsEphemerals(id),
+    );
+    addEmbargo(tree, holders, zxid);
     const text = this.configInTree;
     tree.setConfig(octetsFromText(text), versionOf(text) ?? ZXID_NONE, 0);
     this.#received = tree;

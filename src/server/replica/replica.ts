@@ -519,7 +519,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
     }
     this.#drain();
     if (this.#writes.isOverdrawn) this.#step(() => this.#reportDisk());
-    if (wasPinged) this.#pings.publish();
+    if (wasPinged || this.#pings.awaitsCommit) this.#pings.publish();
   }
 
   #carrierReceived(link: QuorumLink, message: Carrier): void {

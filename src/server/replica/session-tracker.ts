@@ -105,6 +105,11 @@ export class SessionTracker {
     return out;
   }
 
+  /** All sessions, including those whose creation is only proposed, with the timeout of their creation. */
+  all(): { readonly id: Long; readonly timeout: number }[] {
+    return Array.from(this.#sessions.values(), ({ id, opened }) => ({ id, timeout: opened }));
+  }
+
   /** The sets of sessions that expire together, and when. */
   *buckets(): Generator<{ readonly deadline: number; readonly ids: readonly Long[] }> {
     for (const [deadline, sessions] of this.#buckets) yield { deadline, ids: [...sessions].map(({ id }) => id) };

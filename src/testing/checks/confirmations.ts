@@ -15,9 +15,9 @@ interface Pulse {
 type Pending = ReadonlyMap<number, number>;
 
 /**
- * SyncConfirmed: a leader answers a sync only after a quorum has confirmed that it still follows. Each of those servers
- * has answered a PING that was sent after the request arrived. A reply to an earlier PING proves nothing: its sender
- * might have another leader by now (ZOOKEEPER-1675, ZOOKEEPER-2136).
+ * SyncConfirmed: a leader answers a sync only if a quorum was in its epoch after the call began. A link lasts for one
+ * epoch, so a voter shows that by the request itself, or by answering a PING that was sent after the request arrived. A
+ * reply to an earlier PING proves nothing: its sender might have another leader by now (ZOOKEEPER-1675, ZOOKEEPER-2136).
  */
 export class Confirmations extends NoopProbe {
   readonly #ledger: Ledger;
@@ -69,7 +69,7 @@ export class Confirmations extends NoopProbe {
 
   #answered(leader: number, learner: number, sync: Pending | undefined): void {
     if (sync === undefined) return;
-    let set = this.#quorum.bit(leader);
+    let set = this.#quorum.bit(leader) | this.#quorum.bit(learner);
     for (const [link, pulse] of this.#pulsesOf(leader))
       if (pulse.pongs > (sync.get(link) ?? 0)) set |= this.#quorum.bit(pulse.learner);
     if (!this.#quorum.isQuorum(set)) this.#doubtful.push({ leader, learner, set });
@@ -84,7 +84,7 @@ export class Confirmations extends NoopProbe {
       if (this.#quorum.isQuorum(set)) continue;
       this.#ledger.violated(
         'SyncConfirmed',
-        `server ${leader} answers a sync of server ${learner}, but only ${this.#quorum.names(set)} confirmed the leader after it arrived`,
+        `server ${leader} answers a sync of server ${learner}, but only ${this.#quorum.names(set)} were in its epoch after the call began`,
       );
     }
   }

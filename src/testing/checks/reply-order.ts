@@ -1,6 +1,7 @@
 import Long from 'long';
 import { Op } from '../../base/model/codes.ts';
 import { epochOf, formatZxid, makeZxid, nextZxid } from '../../base/model/zxid.ts';
+import type { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
@@ -11,6 +12,8 @@ interface ForwardedRequest {
   readonly session: Long;
   /** {@link SYNC}, or session and cxid. */
   readonly name: string;
+  /** Set when it has been proposed to the learner. */
+  zxid?: Long;
 }
 
 interface Link {
@@ -21,13 +24,14 @@ interface Link {
   /** Whether the learner announced that a COMMIT may stand for all from `firstUncommitted` on. */
   cumulativeCommits?: boolean;
   firstUncommitted?: Long;
+  syncPoints?: boolean;
 }
 
 /**
  * AnswersInOrder: a learner receives the replies to forwarded requests in the order in which the leader received them:
  * SYNC for a sync, COMMIT or INFORM for the rest. Apache ZooKeeper depends on this: after an out-of-order reply it
  * never answers its clients again. For a learner that announced `sessionOrder`, no reply overtakes an earlier write of
- * the same session.
+ * the same session. A SYNC with a sync point takes effect after the proposals up to that point.
  */
 export class ReplyOrder extends NoopProbe {
   readonly #ledger: Ledger;
@@ -51,6 +55,7 @@ export class ReplyOrder extends NoopProbe {
   override received(_from: number, to: number, link: number, message: QuorumMessage): void {
     if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO) {
       this.#link(to, link).cumulativeCommits = message.extension?.cumulativeCommits;
+      this.#link(to, link).syncPoints = message.extension?.syncPoints;
       this.#link(to, link).sessionOrder = message.extension?.sessionOrder === true;
     }
     if (message.type !== Packet.REQUEST) return;
@@ -59,12 +64,19 @@ export class ReplyOrder extends NoopProbe {
   }
 
   override sent(from: number, to: number, link: number, message: QuorumMessage): void {
-    if (message.type === Packet.SYNC) this.#answered(from, to, link, SYNC, SYNC);
-    else if (message.type === Packet.PROPOSAL) this.#link(from, link).firstUncommitted ??= message.entry.zxid;
+    if (message.type === Packet.SYNC) this.#answered(from, to, link, SYNC, SYNC, message.zxid);
+    else if (message.type === Packet.PROPOSAL) this.#proposed(this.#link(from, link), message.entry);
     else if (message.type === Packet.INFORM || message.type === Packet.INFORMANDACTIVATE)
       this.#committed(from, to, link, message.entry.zxid, message.entry.bytes);
     else if (message.type === Packet.COMMIT || message.type === Packet.COMMITANDACTIVATE)
       this.#committedUpTo(from, to, link, message.zxid);
+  }
+
+  #proposed(link: Link, { zxid, bytes }: LogEntry): void {
+    link.firstUncommitted ??= zxid;
+    const name = link.questions.length > 0 ? requestIn(bytes) : undefined;
+    const question = link.questions.find((one) => one.name === name && one.zxid === undefined);
+    if (question !== undefined) question.zxid = zxid;
   }
 
   #committedUpTo(leader: number, learner: number, link: number, last: Long): void {
@@ -80,20 +92,18 @@ export class ReplyOrder extends NoopProbe {
   }
 
   #committed(leader: number, learner: number, link: number, zxid: Long, bytes: Uint8Array | undefined): void {
-    // An entry that predates the run might have no bytes.
-    if (bytes === undefined || bytes.length < HEADER) return;
-    const view = new DataView(bytes.buffer, bytes.byteOffset);
-    const session = Long.fromBits(view.getInt32(4), view.getInt32(0), true);
-    this.#answered(leader, learner, link, nameOf(session, view.getInt32(8)), formatZxid(zxid));
+    const name = requestIn(bytes);
+    if (name !== undefined) this.#answered(leader, learner, link, name, formatZxid(zxid));
   }
 
-  #answered(leader: number, learner: number, link: number, question: string, answer: string): void {
-    const { questions, sessionOrder } = this.#link(leader, link);
+  #answered(leader: number, learner: number, link: number, question: string, answer: string, point?: Long): void {
+    const { questions, sessionOrder, syncPoints } = this.#link(leader, link);
     const at = questions.findIndex(({ name }) => name === question);
     // Not from this learner.
     if (at < 0) return;
-    const comesFirst = ({ session, name }: ForwardedRequest): boolean =>
-      !sessionOrder || (name !== SYNC && session.equals(questions[at].session));
+    const comesFirst = ({ session, name, zxid }: ForwardedRequest): boolean =>
+      !(syncPoints && point && zxid?.lte(point)) &&
+      (!sessionOrder || (name !== SYNC && session.equals(questions[at].session)));
     const passed = questions.slice(0, at).filter(comesFirst);
     if (passed.length > 0) {
       const names = passed.map(({ name }) => name).join(', ');
@@ -109,5 +119,12 @@ export class ReplyOrder extends NoopProbe {
 
 /** Session and cxid of a transaction's header, bytes. */
 const HEADER = 12;
+
+/** The name of the request that a transaction answers. An entry that predates the run might have no bytes. */
+function requestIn(bytes: Uint8Array | undefined): string | undefined {
+  if (bytes === undefined || bytes.length < HEADER) return undefined;
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
+  return nameOf(Long.fromBits(view.getInt32(4), view.getInt32(0), true), view.getInt32(8));
+}
 
 const nameOf = (session: Long, cxid: number): string => `0x${session.toUnsigned().toString(16)}/${cxid}`;

@@ -136,7 +136,7 @@ export class Leader {
     this.#lastProposed = ctx.history.lastLogged;
     this.#establishBy = ctx.now + ctx.config.initTime;
     this.#nextTick = ctx.now + ctx.config.tickTime / 2;
-    this.#confirmation = new LeadershipConfirmation(ctx, this.#handles);
+    this.#confirmation = new LeadershipConfirmation(ctx, this.#handles, () => this.#lastProposed);
     this.#informs = new InformBatches(ctx, this.#handles);
     this.#admission = new LearnerAdmission(ctx, this, {
       confirmers: (handle) => this.#confirmers(handle),
@@ -344,7 +344,7 @@ export class Leader {
   request(request: Request, from: LinkToken | null): boolean {
     if (this.#phase !== 'broadcast') return false;
     if (request.op === Op.sync) {
-      this.#confirmation.sync(request, from, this.#lastProposed);
+      this.#confirmation.sync(request, from);
       return true;
     }
     if (counterOf(this.#lastProposed) >= THRESHOLDS.lastCounter) {
@@ -427,7 +427,7 @@ export class Leader {
   }
 
   pingAll(): void {
-    if (this.#phase === 'broadcast') this.#confirmation.heartbeat(this.#lastProposed, true);
+    if (this.#phase === 'broadcast') this.#confirmation.heartbeat(true);
   }
 
   // ---- discovery ----
@@ -572,7 +572,7 @@ export class Leader {
 
   #confirmers(handle: LearnerHandle): VoterSet {
     if (!this.serving) return this.#synchronised();
-    handle.awaitedRound ??= this.#confirmation.heartbeat(this.#lastProposed);
+    handle.awaitedRound ??= this.#confirmation.heartbeat();
     return this.#confirmation.confirmers(handle.awaitedRound);
   }
 

@@ -1,8 +1,9 @@
 import type Long from 'long';
 import type { Request } from '../../base/model/records.ts';
-import { compareZxid } from '../../base/model/zxid.ts';
+import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { Fifo } from '../../base/util/fifo.ts';
 import type { ZabContext } from '../context.ts';
+import { Packet } from '../messages.ts';
 import type { LinkToken } from '../outbox.ts';
 import type { VoterSet } from '../quorum.ts';
 import type { LearnerHandle } from './learner-handle.ts';
@@ -12,28 +13,38 @@ interface PendingSync {
   readonly from: LinkToken | null;
   /** The last zxid proposed when the sync arrived. It must be committed first. */
   readonly after: Long;
-  /** The round of PINGs that a quorum must answer first. */
-  readonly round: number;
+  /** The round of PINGs that a quorum must answer first, unless the request has confirmed this leader. */
+  readonly round: number | undefined;
 }
 
 /**
  * Heartbeats, and the SYNC responses that depend on them.
  *
- * A sync is answered when everything proposed before it is committed and a quorum has answered a PING sent after it
- * arrived. So no other leader can have been established before the request, and a deposed leader never responds.
- * Without this, a client could sync and still read a stale value (ZOOKEEPER-1675, ZOOKEEPER-2136). One round of PINGs
- * is in flight at a time and serves all syncs that arrived before it.
+ * A sync is answered only if a quorum was in this epoch after the call began. So no other leader can have been
+ * established before the call, and a deposed leader never responds. Without this, a client could sync and still read a
+ * stale value (ZOOKEEPER-1675, ZOOKEEPER-2136).
+ *
+ * The request itself is that evidence for the follower that has sent it, which with this server is a quorum of three
+ * voters. Otherwise a quorum must answer a PING sent after the request arrived. One round of PINGs is in flight at a
+ * time and serves all syncs that arrived before it.
+ *
+ * The caller must also see everything that was proposed before its sync, because another follower might have committed
+ * that early. Either the response waits for those commits, or it names the last of them as its *sync point*, and the
+ * follower waits.
  */
 export class LeadershipConfirmation {
   readonly #ctx: ZabContext;
   readonly #handles: ReadonlyMap<LinkToken, LearnerHandle>;
   readonly #syncs = new Fifo<PendingSync>();
+  readonly #lastProposed: () => Long;
   #round = 0;
-  #lastProposed: Long | undefined;
+  /** The latest round that a sync has asked for, until a quorum has answered it. */
+  #wantedRound: number | undefined;
 
-  constructor(ctx: ZabContext, handles: ReadonlyMap<LinkToken, LearnerHandle>) {
+  constructor(ctx: ZabContext, handles: ReadonlyMap<LinkToken, LearnerHandle>, lastProposed: () => Long) {
     this.#ctx = ctx;
     this.#handles = handles;
+    this.#lastProposed = lastProposed;
   }
 
   /** The number of unanswered syncs. */
@@ -43,32 +54,54 @@ export class LeadershipConfirmation {
 
   /**
    * Starts a round of PINGs and returns its number. Observers confirm nothing, so a round that is not `forAll` includes
-   * only those that wait for a sync: a learner can sync in order to send its news with the reply.
+   * only those that wait for a sync.
    */
-  heartbeat(lastProposed: Long, forAll = false): number {
-    this.#lastProposed = lastProposed;
+  heartbeat(forAll = false): number {
     this.#round++;
     for (const h of this.#handles.values()) {
       if (h.phase === 'active' && (forAll || h.isParticipant || h.awaitsSync))
-        h.ping(lastProposed, this.#round, this.#ctx.identity.committed);
+        h.ping(this.#lastProposed(), this.#round, this.#ctx.identity.committed);
     }
     return this.#round;
   }
 
-  sync(request: Request, from: LinkToken | null, lastProposed: Long): void {
-    const idle = this.#syncs.length === 0;
-    if (from !== null) this.#handles.get(from)?.syncRequested(lastProposed);
-    this.#syncs.push({ request, from, after: lastProposed, round: this.#round + 1 });
-    if (idle) this.heartbeat(lastProposed);
+  sync(request: Request, from: LinkToken | null): void {
+    const lastProposed = this.#lastProposed();
+    const { quorum, id } = this.#ctx.config;
+    const handle = from === null ? undefined : this.#handles.get(from);
+    const isConfirmed = handle !== undefined && quorum.isQuorum(quorum.bit(id) | handle.bit);
+    if (isConfirmed) {
+      // A node syncs without a session in order to send its news with the answer to a PING.
+      if (request.sessionId.isZero()) this.#askForRound();
+      if (handle.extension?.syncPoints === true && !handle.awaitsSync)
+        return handle.forward({
+          type: Packet.SYNC,
+          zxid: this.#nothingProposed(lastProposed) ? ZXID_NONE : lastProposed,
+        });
+    }
+    handle?.syncRequested(lastProposed);
+    const round = isConfirmed ? undefined : this.#askForRound();
+    this.#syncs.push({ request, from, after: lastProposed, round });
     this.completeSyncs();
+  }
+
+  /** Returns the number of a round that starts now, or when the one in flight has been answered. */
+  #askForRound(): number {
+    this.#wantedRound = this.#wantedRound === undefined ? this.heartbeat() : this.#round + 1;
+    return this.#wantedRound;
+  }
+
+  #advanceRounds(wanted: number): void {
+    if (this.#confirmed(wanted)) this.#wantedRound = undefined;
+    else if (this.#round < wanted && this.#confirmed(this.#round)) this.heartbeat();
   }
 
   /** Answers every sync that can be answered, in order. */
   completeSyncs(): void {
+    if (this.#wantedRound !== undefined) this.#advanceRounds(this.#wantedRound);
     for (let sync = this.#syncs.peek(); sync !== undefined; sync = this.#syncs.peek()) {
-      if (this.#round < sync.round && this.#confirmed(this.#round)) this.heartbeat(this.#lastProposed ?? sync.after);
       if (compareZxid(this.#ctx.history.lastCommitted, sync.after) < 0 && !this.#nothingProposed(sync.after)) return;
-      if (!this.#confirmed(sync.round)) return;
+      if (sync.round !== undefined && !this.#confirmed(sync.round)) return;
       this.#syncs.shift();
       if (sync.from === null) this.#ctx.out.act({ kind: 'synced', request: sync.request });
       else this.#handles.get(sync.from)?.respondToSync();

@@ -75,6 +75,7 @@ function describeHistory({ history, identity }: ZabContext): LearnerExtension {
     storesIdentity: identity.isStorable,
     sessionOrder: true,
     cumulativeCommits: true,
+    syncPoints: true,
     progress: true,
     empty: history.empty,
     epoch: history.reachedEpoch,
@@ -125,6 +126,8 @@ export abstract class Learner {
   /** The fingerprint of the snapshot's last entry, from SNAP. */
   #snapshotFingerprint: string | undefined;
   readonly #syncs = new Fifo<Request>();
+  /** For the first of those syncs, which the leader has answered: the zxid that must be applied before each completes. */
+  readonly #syncPoints = new Fifo<Long>();
 
   constructor(
     ctx: ZabContext,
@@ -337,7 +340,7 @@ export abstract class Learner {
         this.ctx.out.send(link, { type: Packet.PING, zxid: m.zxid, touches: this.ctx.app.touches() });
         return;
       case Packet.SYNC:
-        return this.#synced();
+        return this.#synced(m.zxid);
       case Packet.REVALIDATE:
         if (m.valid === undefined) return this.fail('REVALIDATE without a result');
         this.ctx.out.act({ kind: 'revalidated', sessionId: m.sessionId, valid: m.valid });
@@ -713,6 +716,7 @@ export abstract class Learner {
       if (applied >= bytes) return false;
       applied += sizeOfEntry(next);
       out.commit(history.commitNext());
+      if (this.#syncPoints.length > 0) this.#completeSyncs();
       const config = app.configOf(next);
       if (config !== null)
         this.ctx.activate(config, zxidEquals(next.zxid, this.#commitPoint) ? designatedLeader : null);
@@ -720,10 +724,20 @@ export abstract class Learner {
     return true;
   }
 
-  #synced(): void {
-    const request = this.#syncs.shift();
-    if (request === undefined) return this.fail('unsolicited SYNC');
-    this.ctx.out.act({ kind: 'synced', request });
+  #synced(point: Long): void {
+    if (this.#syncPoints.length === this.#syncs.length) return this.fail('unsolicited SYNC');
+    if (compareZxid(point, this.ctx.history.lastLogged) > 0)
+      return this.fail(`SYNC at ${formatZxid(point)}, which is not logged`);
+    this.#syncPoints.push(point);
+    this.#completeSyncs();
+  }
+
+  #completeSyncs(): void {
+    const { history, out } = this.ctx;
+    while (this.#syncPoints.length > 0 && compareZxid(this.#syncPoints.at(0), history.lastCommitted) <= 0) {
+      this.#syncPoints.shift();
+      out.act({ kind: 'synced', request: this.#syncs.shift()! });
+    }
   }
 
   protected fail(reason: string): void {

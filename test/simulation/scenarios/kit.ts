@@ -1,5 +1,5 @@
 import type { Session } from '../../../src/api/session.ts';
-import { formatZxid } from '../../../src/base/model/zxid.ts';
+import { formatZxid, maxZxid } from '../../../src/base/model/zxid.ts';
 import { octetsFromBytes, octetsToText } from '../../../src/base/util/bytes.ts';
 import { type RecoveredDisk, recoverFrom } from '../../../src/testing/explore/disk-check.ts';
 import { packetName } from '../../../src/testing/probes/describe.ts';
@@ -37,12 +37,12 @@ export function begin(session: Session, path: string): void {
   session.create(path, path).catch(() => {});
 }
 
-/** Waits until all servers named have what the first one shows, in memory and on disk. */
-export async function level(sim: Simulator, first: number, ...others: number[]): Promise<void> {
-  const { lastZxid } = sim.treeOf(first);
+/** Waits until all servers named have the latest that one of them shows, in memory and on disk. */
+export async function level(sim: Simulator, ...ids: number[]): Promise<void> {
+  const lastZxid = ids.map((id) => sim.treeOf(id).lastZxid).reduce(maxZxid);
   const isThere = (id: number): boolean =>
     sim.treeOf(id).lastZxid.equals(lastZxid) && sim.durable.of(id).equals(lastZxid);
-  await sim.until(() => [first, ...others].every(isThere));
+  await sim.until(() => ids.every(isThere));
 }
 
 const namesIn = (tree: ZnodeTree): string[] =>

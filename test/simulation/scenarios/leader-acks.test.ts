@@ -3,9 +3,9 @@ import { finale } from '../../../src/testing/explore/finale.ts';
 import { begin, bring, bringLedBy3, isPacket, names, namesOnDisk, stage } from './kit.ts';
 
 test.each([
-  [3, true, 1],
-  [3, undefined, 2],
-  [5, true, 2],
+  [3, undefined, 1],
+  [3, false, 2],
+  [5, undefined, 2],
 ])(
   'a write at a follower of %i servers with earlyCommit %s takes %i round trips between them',
   async (servers, earlyCommit, trips) => {

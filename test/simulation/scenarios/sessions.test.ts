@@ -52,7 +52,9 @@ async function openingAt1(sim: Simulator): Promise<{ opening: Promise<Session>; 
   await bringLedBy3(sim);
   expect(sim.leader).toBe(3);
   const held = new Held();
-  sim.filterSends((_from, to, message, send) => (to === 1 && isPacket(message, 'COMMIT') ? held.keep(send) : true));
+  sim.filterSends((_from, to, message, send) =>
+    to === 1 && (isPacket(message, 'COMMIT') || isPacket(message, 'ACK')) ? held.keep(send) : true,
+  );
   const opening = sim.node(1).openSession({ timeout: TIMEOUT });
   opening.catch(() => {});
   await sim.until(() => sim.treeOf(2).sessions.size === 1);
@@ -154,7 +156,9 @@ test('ZOOKEEPER-3471: a session that was abandoned before its creation completed
   const { sim, seen } = stage({ seed: 34710 });
   await bringLedBy3(sim);
   const held = new Held();
-  sim.filterSends((_from, to, message, send) => (to === 1 && isPacket(message, 'COMMIT') ? held.keep(send) : true));
+  sim.filterSends((_from, to, message, send) =>
+    to === 1 && (isPacket(message, 'COMMIT') || isPacket(message, 'ACK')) ? held.keep(send) : true,
+  );
   const giveUp = new AbortController();
   const opening = outcomeOf(sim.node(1).openSession({ timeout: 10 * TIMEOUT, signal: giveUp.signal }));
   await sim.until(() => sim.treeOf(3).sessions.size === 1);
@@ -268,7 +272,8 @@ test('ZOOKEEPER-4837: late messages from a partitioned server do not revive a se
   let isCutOff = true;
   sim.filterSends((from, to, message, send) => {
     if (isCutOff && from === 1 && isPacket(message, 'PING')) return pongs.keep(send);
-    return to !== 3 && isPacket(message, 'PROPOSAL') ? proposals.keep(send) : true;
+    // A SYNC names the proposal, and so cannot overtake it.
+    return to !== 3 && (isPacket(message, 'PROPOSAL') || isPacket(message, 'SYNC')) ? proposals.keep(send) : true;
   });
   await sim.until(() => proposals.count === 2);
   // Reached: the closing is on the leader's disk, not committed, and now it hears that the session lives.

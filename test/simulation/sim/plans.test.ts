@@ -5,12 +5,17 @@ import { Chance } from '../../../src/testing/time/chance.ts';
 import { PLANS, planNamed, planOf, runOf, SEPARATE } from './plans.ts';
 import { drawThresholds, resetThresholds, withThresholds } from './tiny-sizes.ts';
 
-const SEEDS = Array.from({ length: 2000 }, (_, seed) => seed);
+const SEEDS = Array.from({ length: 5000 }, (_, seed) => seed);
 
 afterEach(resetThresholds);
 
 test('every plan but the separate ones gets some of the general seeds', () => {
   expect(new Set([...SEEDS.map(planOf), ...Object.keys(SEPARATE)])).toEqual(new Set(Object.keys(PLANS)));
+});
+
+test.each(Object.keys(PLANS))('most seeds of the plan %s commit early', (name) => {
+  const early = SEEDS.slice(1, 41).filter((seed) => runOf(seed, name).simulation?.ensemble?.earlyCommit !== false);
+  expect(early.length).toBeGreaterThan(20);
 });
 
 test('an unknown plan is refused with the known names', () => {

@@ -26,6 +26,7 @@ import { liveness } from './liveness/plan.ts';
 import { absentVoters, demotions, overtakenFollowers, skippedChanges, truncatedChanges } from './member-plans.ts';
 import { type Plan, proof } from './proof.ts';
 import {
+  earlyChanges,
   earlyCommits,
   emptyEpoch,
   handOvers,
@@ -79,6 +80,7 @@ export const PLANS = {
   'lost-promises': lostPromises,
   'empty-epoch': emptyEpoch,
   'early-commits': earlyCommits,
+  'early-changes': earlyChanges,
   'withdrawn-acks': withdrawnAcks,
   'hand-overs': handOvers,
   'weighted-groups': weightedGroups,

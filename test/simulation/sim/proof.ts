@@ -54,7 +54,7 @@ function drawEnsemble(seed: number, variation: Variation): SimulationOptions {
   const drawn = { ...drawOptions(seed), ...variation.simulation };
   const ensemble = {
     ...drawn.ensemble,
-    earlyCommit: new Chance(seed, 'early commit').chance(0.5),
+    earlyCommit: new Chance(seed, 'early commit').chance(0.75),
     ...variation.ensemble,
   };
   const storage = new Chance(seed, 'folders').chance(0.1) ? movingLog(drawn) : undefined;
@@ -114,7 +114,11 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
 function askForLinkOrder(sim: Simulator): void {
   sim.filterSends((_from, _to, message) => {
     if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
-      Object.assign(message.extension ?? {}, { sessionOrder: undefined, cumulativeCommits: undefined });
+      Object.assign(message.extension ?? {}, {
+        sessionOrder: undefined,
+        cumulativeCommits: undefined,
+        syncPoints: undefined,
+      });
     return true;
   });
 }

@@ -3,7 +3,7 @@ import { counterOf, epochOf, makeZxid } from '../../../src/base/model/zxid.ts';
 import { Packet, type QuorumMessage } from '../../../src/zab/messages.ts';
 import { drawMix } from './fault-plans.ts';
 import { every, narrow, only, reboot, rounds, TICK } from './plan-kit.ts';
-import type { Plan } from './proof.ts';
+import type { Plan, Variation } from './proof.ts';
 import { withThresholds } from './tiny-sizes.ts';
 
 /**
@@ -79,35 +79,55 @@ export const emptyEpoch: Plan = (seed) =>
 
 /**
  * ACKs of proposals are lost for a while, and then a follower reconnects or restarts. At times it hears nothing after a
- * TRUNC, and loses power.
+ * TRUNC, and loses power. In the given share of the rounds the leader's ACKs arrive, so the tail is committed early.
  */
-const returnWithTails = rounds(async (sim, chance, leader, [follower, other]) => {
-  const isLost = (to: number, message: QuorumMessage): boolean =>
-    to === leader && message.type === Packet.ACK && counterOf(message.zxid) !== 0;
-  sim.filterSends((_from, to, message) => !isLost(to, message));
-  await sim.advance(TICK);
-  if (chance.chance(0.3)) reboot(sim, follower);
-  else sim.network.reset(leader, follower);
-  const losesPower = chance.chance(0.5);
-  let isCutOff = false;
-  sim.filterSends((from, to, message) => {
-    if (to !== follower) return from === follower || !isLost(to, message);
-    if (isCutOff) return false;
-    isCutOff = losesPower && message.type === Packet.TRUNC;
-    return true;
+const returnWithTails = (earlyShare: number): NonNullable<Variation['script']> =>
+  rounds(async (sim, chance, leader, [follower, other]) => {
+    const commitsEarly = chance.chance(earlyShare);
+    const isLost = (to: number, message: QuorumMessage): boolean =>
+      (to === leader || !commitsEarly) && message.type === Packet.ACK && counterOf(message.zxid) !== 0;
+    sim.filterSends((_from, to, message) => !isLost(to, message));
+    await sim.advance(TICK);
+    if (chance.chance(0.3)) reboot(sim, follower);
+    else sim.network.reset(leader, follower);
+    const losesPower = chance.chance(0.5);
+    let isCutOff = false;
+    sim.filterSends((from, to, message) => {
+      if (to !== follower) return from === follower || !isLost(to, message);
+      if (isCutOff) return false;
+      isCutOff = losesPower && message.type === Packet.TRUNC;
+      return true;
+    });
+    await sim.advance(2 * TICK);
+    if (losesPower) reboot(sim, follower, true);
+    sim.filterSends(null);
+    sim.network.reset(leader, other);
   });
-  await sim.advance(2 * TICK);
-  if (losesPower) reboot(sim, follower, true);
-  sim.filterSends(null);
-  sim.network.reset(leader, other);
-});
 
 /** Followers commit at the leader's ACK, disks differ in speed, and links break while ACKs are in flight. */
 export const earlyCommits: Plan = narrow({
   simulation: { diskLatency: [0.02, 20] },
   ensemble: { earlyCommit: true },
   workload: { pipelined: 0.5, pipeline: 5 },
-  script: returnWithTails,
+  script: returnWithTails(1),
+});
+
+/** The voters change while followers commit early, and servers lose power in the middle of the change. */
+export const earlyChanges: Plan = narrow({
+  simulation: { servers: 4, diskLatency: [0.02, 20] },
+  ensemble: { earlyCommit: true, reconfigEnabled: true },
+  workload: { ...only({ register: 2, syncedRead: 1 }), pause: [0, 30] },
+  ticks: 60,
+  faults: every(6, (at, chance, { servers }) => [
+    { at, kind: 'members', servers: chance.shuffle(servers).slice(0, chance.pick([2, 3, 3])), how: 'only' },
+    {
+      at: at + chance.between(0, 40),
+      kind: 'crashAll',
+      how: 'power',
+      servers: chance.shuffle(servers).slice(0, chance.between(0, 4)),
+      ms: TICK,
+    },
+  ]),
 });
 
 /** A follower acknowledges proposals, reconnects and truncates them. Just then they reach one other follower. */
@@ -155,12 +175,12 @@ export const handOvers: Plan = narrow({
 /** Followers return with uncommitted tails over several log files. */
 export const truncations: Plan = narrow({
   simulation: { logSizeLimit: 1024 },
-  ensemble: { snapCount: 1000, earlyCommit: false, syncLimit: 8 },
+  ensemble: { snapCount: 1000, syncLimit: 8 },
   workload: { ...only({ register: 1, sequential: 1 }), size: 1000, clientsPerServer: 3 },
   script: (sim, chance, control) => {
     // No disk fails here, so no node may. A restart would hide it.
     sim.addProbe({ stopped: (_id, error) => error !== null && sim.kernel.fail(error) });
-    return returnWithTails(sim, chance, control);
+    return returnWithTails(0.25)(sim, chance, control);
   },
 });
 
@@ -184,7 +204,7 @@ export const isolatedLeaders: Plan = narrow({
 });
 
 const withLaggingVoter: Plan = narrow({
-  ensemble: { commitLogCount: 1, earlyCommit: false, election: 'fast' },
+  ensemble: { commitLogCount: 1, election: 'fast' },
   ticks: 50,
   script: rounds(async (sim, _chance, leader, [behind]) => {
     sim.isolate(behind);

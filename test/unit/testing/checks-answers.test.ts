@@ -39,7 +39,7 @@ function synced(s: Story): void {
 }
 
 /** Both writes are committed; what is told of whom is up to `tell`. */
-function rulesOf(tell: (s: Story) => void, observers = 0): string[] {
+function rulesOf(tell: (s: Story) => void, observers = 0, voters = 3): string[] {
   return broken(
     (s) => {
       s.reign(1, 1, 2, 3);
@@ -47,12 +47,36 @@ function rulesOf(tell: (s: Story) => void, observers = 0): string[] {
       s.commit(six, 1, 2, 3);
       tell(s);
     },
-    3,
+    voters,
     observers,
   );
 }
 
 describe('AnswersInOrder', () => {
+  it.each([
+    ['covers it', true, five.zxid, []],
+    ['precedes it', true, ZXID_NONE, ['AnswersInOrder']],
+    ['the learner would ignore', false, five.zxid, ['AnswersInOrder']],
+  ])(
+    'judges a SYNC before the COMMIT of an earlier write, with a sync point that %s',
+    (_, syncPoints, zxid, expected) => {
+      const rules = rulesOf((s) => {
+        const versions = { protocolVersion: 0x10000, configVersion: ZXID_NONE };
+        s.receive(
+          2,
+          1,
+          { type: Packet.FOLLOWERINFO, zxid: ZXID_NONE, serverId: 2, ...versions, extension: { syncPoints } },
+          2,
+        );
+        asks(s, Op.setData, 5);
+        s.send(1, 2, { type: Packet.PROPOSAL, entry: five }, 2);
+        asks(s, Op.sync, 5);
+        s.send(1, 2, { type: Packet.SYNC, zxid }, 2);
+      });
+      expect(rules.filter((rule) => rule === 'AnswersInOrder')).toEqual(expected);
+    },
+  );
+
   it('holds for responses in request order, and ignores the requests of other servers', () => {
     const rules = rulesOf((s) => {
       asks(s, Op.setData, 5);
@@ -107,46 +131,39 @@ describe('AnswersInOrder', () => {
 });
 
 describe('SyncConfirmed', () => {
-  it('holds when a quorum has answered a PING sent after the request', () => {
+  it('holds for the request of a follower that forms a quorum with the leader', () => {
     const rules = rulesOf((s) => {
-      ping(s);
       asks(s, Op.sync, 5);
-      ping(s);
-      pong(s);
-      pong(s);
       answersSync(s);
     });
     expect(rules).toEqual([]);
   });
 
-  it('is violated by a response that relies on an earlier PING', () => {
-    const rules = rulesOf((s) => {
-      ping(s);
-      asks(s, Op.sync, 5);
-      ping(s);
-      pong(s);
-      answersSync(s);
-    });
-    expect(rules).toEqual(['SyncConfirmed']);
-  });
-
-  it('is violated by a response that relies on an observer', () => {
-    const rules = rulesOf((s) => {
-      asks(s, Op.sync, 5);
-      ping(s, 4);
-      pong(s, 4);
-      answersSync(s);
-    }, 1);
-    expect(rules).toEqual(['SyncConfirmed']);
-  });
-
-  it('accepts confirmation from a learner other than the requester, over a link that is newer than the request', () => {
-    const rules = rulesOf((s) => {
+  it.each([
+    ['holds if another has answered a PING sent after the request', 2, []],
+    ['is violated if another has only answered an earlier PING', 1, ['SyncConfirmed']],
+    ['is violated by the request alone', 0, ['SyncConfirmed']],
+  ])('with five voters %s', (_, pongs, expected) => {
+    const tell = (s: Story): void => {
+      ping(s, 3);
       asks(s, Op.sync, 5);
       ping(s, 3);
-      pong(s, 3);
+      for (let i = 0; i < pongs; i++) pong(s, 3);
       answersSync(s);
-    });
-    expect(rules).toEqual([]);
+    };
+    expect(rulesOf(tell, 0, 5)).toEqual(expected);
+  });
+
+  it.each([
+    [4, ['SyncConfirmed']],
+    [3, []],
+  ])('counts neither the request nor the answer of an observer: server %i answers a PING', (server, expected) => {
+    const rules = rulesOf((s) => {
+      asks(s, Op.sync, 5, 4);
+      ping(s, server);
+      pong(s, server);
+      answersSync(s, 4);
+    }, 1);
+    expect(rules).toEqual(expected);
   });
 });

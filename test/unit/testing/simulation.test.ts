@@ -83,8 +83,9 @@ test('until checks after every event, and rejects on timeout or if the condition
   const sim = await started(5);
   const session = await sim.openSession(1);
   const written = session.create('/a');
-  await sim.until(() => sim.treeOf(sim.leader!).exists('/a') !== undefined);
-  expect(sim.treeOf(followerOf(sim)).exists('/a')).toBeUndefined();
+  const showing = () => sim.servers.filter((id) => sim.treeOf(id).has('/a')).length;
+  await sim.until(() => showing() > 0);
+  expect(showing()).toBe(1);
   await written;
   await expect(sim.until(() => sim.now < 0, 100)).rejects.toThrow('not within 100 simulated ms: () => sim.now < 0');
   const thrown = sim.until(() => {

@@ -29,6 +29,7 @@ describe('the leader’s ACK', () => {
 
   it('is not sent while a follower waits for a SYNC response', () => {
     const e = new Ensemble({}, 2).establish();
+    e.leader.request(request(WRITE), null);
     e.leader.request(request(SYNC), e.link('a'));
     e.leader.request(request(WRITE), null);
     e.effects();

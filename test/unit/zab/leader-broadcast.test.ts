@@ -257,13 +257,6 @@ describe('SYNC (ZOOKEEPER-1675, ZOOKEEPER-2136)', () => {
     expect(e.effects()).toEqual(['a <- COMMIT 1.1', 'commit 1.1', 'synced 7']);
   });
 
-  it('of a learner is answered on its link, after the COMMITs', () => {
-    e.leader.message(e.link('a'), { type: Packet.REQUEST, request: request(SYNC, 7) });
-    e.effects();
-    e.pong('a');
-    expect(e.effects()).toEqual(['a <- SYNC 0.0']);
-  });
-
   it('does not count an observer', () => {
     const o = new Ensemble({ observers: [4] }).establish();
     o.join('o', 4, ZXID_NONE, 0, true).ack('o');
@@ -290,6 +283,35 @@ describe('SYNC of a learner', () => {
     e = new Ensemble().establish();
   });
 
+  const ofSession = { ...request(SYNC), sessionId: z(0, 7) };
+
+  it('confirms the leader by itself if the two form a quorum', () => {
+    e.leader.request(ofSession, e.link('a'));
+    expect(e.effects()).toEqual(['a <- SYNC 0.0']);
+  });
+
+  it('causes a PING too if it has no session, so that the learner can send its news', () => {
+    e.leader.request(request(SYNC), e.link('a'));
+    expect(e.effects()).toEqual(['a <- PING 1.0', 'a <- SYNC 0.0']);
+  });
+
+  it('is answered at once, with the last proposal as its sync point, if the follower waits for that', () => {
+    e.leader.learners.get(e.link('a'))!.extension = { syncPoints: true };
+    e.leader.request(request(WRITE), null);
+    e.effects();
+    e.leader.request(ofSession, e.link('a'));
+    expect(e.effects()).toEqual(['a <- SYNC 1.1']);
+  });
+
+  it('needs a round of PINGs among five voters', () => {
+    const five = new Ensemble({ voters: [1, 2, 3, 4, 5] });
+    five.info('a', 2).info('b', 3).disk().ackEpoch('a').ackEpoch('b').disk().ack('a').ack('b').effects();
+    five.leader.learners.get(five.link('a'))!.extension = { syncPoints: true };
+    five.leader.request(ofSession, five.link('a'));
+    expect(five.pong('a').effects()).toEqual(['a <- PING 1.0', 'b <- PING 1.0']);
+    expect(five.pong('b').effects()).toEqual(['a <- SYNC 0.0']);
+  });
+
   it('is answered before what came after it is committed to that learner', () => {
     e.join('b', 3).ack('b').effects();
     const sync = (cxid: number) =>
@@ -303,11 +325,8 @@ describe('SYNC of a learner', () => {
     e.effects();
     e.disk().ack('b', z(1, 3));
     const others = ['b <- COMMIT 1.1', 'b <- COMMIT 1.2', 'b <- COMMIT 1.3'];
-    expect(e.effects()).toEqual(['a <- COMMIT 1.1', ...others, 'commit 1.1 1.2 1.3']);
-    e.pong('b');
-    expect(e.effects()).toEqual(['a <- SYNC 0.0', 'a <- COMMIT 1.2', 'a <- PING 1.1', 'b <- PING 1.1']);
-    e.pong('b');
-    expect(e.effects()).toEqual(['a <- SYNC 0.0', 'a <- COMMIT 1.3']);
+    const later = ['a <- SYNC 0.0', 'a <- COMMIT 1.2', 'a <- SYNC 0.0', 'a <- COMMIT 1.3'];
+    expect(e.effects()).toEqual(['a <- COMMIT 1.1', ...others, ...later, 'commit 1.1 1.2 1.3']);
     write();
     e.effects();
     e.disk().ack('b', z(1, 4));

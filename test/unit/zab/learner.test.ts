@@ -470,6 +470,27 @@ describe('broadcast', () => {
   });
 });
 
+describe('a sync point', () => {
+  beforeEach(() => {
+    rig = new Rig().discover(5);
+    rig.get(diff(ZXID_NONE), newLeader(5), upToDate);
+  });
+
+  it('delays its sync and later ones until it is applied', () => {
+    for (const cxid of [1, 2]) rig.learner.request(request(SYNC, cxid));
+    rig.get(proposal(z(5, 1)), proposal(z(5, 2)));
+    expect(rig.get({ type: Packet.SYNC, zxid: z(5, 2) }, { type: Packet.SYNC, zxid: ZXID_NONE })).toEqual([]);
+    expect(rig.get({ type: Packet.COMMIT, zxid: z(5, 1) })).toEqual(['commit 5.1']);
+    expect(rig.get({ type: Packet.COMMIT, zxid: z(5, 2) })).toEqual(['commit 5.2', 'synced 1', 'synced 2']);
+  });
+
+  it('is refused if it is not logged', () => {
+    rig.learner.request(request(SYNC));
+    rig.ctx.effects();
+    expect(rig.get({ type: Packet.SYNC, zxid: z(5, 1) })).toEqual(['close L']);
+  });
+});
+
 describe('connecting', () => {
   it('does not accept requests before UPTODATE', () => {
     rig = new Rig().discover(5);

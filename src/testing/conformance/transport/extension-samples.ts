@@ -41,6 +41,7 @@ export const learnerExtension = (): Required<LearnerExtension> => ({
   storesIdentity: false,
   sessionOrder: true,
   cumulativeCommits: false,
+  syncPoints: true,
   previous: '0x7ffffff2fffffff2',
   committed: '0x7ffffff280000001',
   canVerify: true,

@@ -25,7 +25,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a holder that is cut off still has its lease',
     rule: 'restoredHolds',
     file: 'src/server/replica/replica-state.ts',
-    find: 'addEmbargo(tree, this.tree, zxid);',
+    find: 'addEmbargo(tree, holders, zxid);',
     replace: '',
     seeds: 30,
   },

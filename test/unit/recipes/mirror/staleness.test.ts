@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { mirrorTree, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
+import { Packet } from '../../../../src/zab/messages.ts';
 
 let sim: Simulator;
 afterEach(() => sim.close());
@@ -80,6 +81,23 @@ describe.each([
     isWriting = false;
     await sim.run(writing);
   });
+});
+
+it('staleness on the leader covers a write that only a follower has committed', async () => {
+  sim = createSimulation({ seed: 1, ensemble: { tickTime: 2000 } });
+  await sim.start();
+  const [id, other] = [sim.leader!, sim.servers.find((server) => server !== sim.leader)!];
+  const [mirror, writer] = [mirrorTree(sim.node(id), '/n'), await sim.openSession(other)];
+  await sim.advance(3000);
+  sim.filterSends((_from, to, { type }) => to !== id || type !== Packet.ACK);
+  await sim.run(writer.create('/n', ''));
+  await sim.advance(5000);
+  expect(sim.treeOf(id).has('/n')).toBe(false);
+  expect(mirror.staleness).toBeGreaterThanOrEqual(5000);
+  sim.filterSends(null);
+  await sim.run(writer.setData('/n', ''));
+  await sim.advance(2000);
+  expect(mirror.staleness).toBeLessThan(2000);
 });
 
 it('a single server is never stale, and a network mirror ages without its server', async () => {

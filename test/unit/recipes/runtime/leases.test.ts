@@ -4,6 +4,7 @@ import { Lock } from 'zab-ensemble/recipes';
 import { createSimulation, type SimulationOptions } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { EMBARGO_PATH } from '../../../../src/tree/paths.ts';
+import { Packet } from '../../../../src/zab/messages.ts';
 import { backupOf } from '../../../simulation/sim/backup.ts';
 
 /* How long a hold stays valid without a leader, and what keeps two holders apart when sessions end early. */
@@ -102,6 +103,21 @@ describe('after a restore', () => {
     expect(hold.signal.aborted).toBe(false);
     await sim.run(next);
     expect(hold.signal.aborted).toBe(true);
+  });
+
+  it('a holder counts whose grant the leader has not committed yet', async () => {
+    const { own, other, leader, session, hold } = await start();
+    await sim.run(hold.release());
+    await sim.advance(100);
+    sim.filterSends((from, _to, { type }) => from === leader || type !== Packet.ACK);
+    const early = await sim.run(lockOf(session).acquire());
+    expect(sim.treeOf(leader).getChildren('/lock')).toEqual([]);
+    sim.isolate(own);
+    sim.filterSends(null);
+    await restore();
+    await sim.until(() => sim.node(other).serving);
+    await sim.run(lockOf(await sim.openSession(other)).acquire());
+    expect(early.signal.aborted).toBe(true);
   });
 
   it('nobody waits for holders that have heard of it', async () => {

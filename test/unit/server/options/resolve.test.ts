@@ -64,7 +64,7 @@ test('defaults are filled in', () => {
     maxOutstandingBytes: 536_870_912,
     maxLearnerBacklog: 268_435_456,
     snapshotConcurrency: 2,
-    earlyCommit: false,
+    earlyCommit: true,
     selfRepair: false,
     autocreate: 'unanimous',
     fsyncWarningThreshold: 1000,
