@@ -6,6 +6,7 @@ import { MARKER_PREFIX } from '../../../base/model/recipe-names.ts';
 import { octetsFromText } from '../../../base/util/bytes.ts';
 import { Fifo } from '../../../base/util/fifo.ts';
 import { clockOf, onState } from '../../../client/kept/session-state.ts';
+import { internalsOf } from '../../../client/session/internals.ts';
 import { abortable } from '../../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
 import { retried } from '../retry.ts';
@@ -28,6 +29,8 @@ export interface Marker {
   readonly czxid: Long;
   version: number;
   idleSince: number;
+  /** Whether a sweep has found it idle and has left it. */
+  isKept: boolean;
   /**
    * The session is not permitted to delete it. It stays in use, outside the budget, instead of leaking one marker per
    * write.
@@ -82,8 +85,13 @@ const HIGH_WATER = (3 / 4) * BUDGET;
 /** Limits a session to 1024 markers. */
 const MIN_WEIGHT = 128;
 const NAME_BYTES = 48;
-/** How long an idle marker is retained, in ms. */
+/** After this many ms an idle marker is deleted, unless it is one of those that the session keeps. */
 const IDLE = 4000;
+/**
+ * The idle markers that a session keeps, so that a write after a silence need not wait for one. Two serve a blind and a
+ * reading round together. The most recently used parents keep theirs.
+ */
+const KEPT = { perParent: 2, perSession: 128 };
 
 /**
  * A bounded pool of a session's markers. When it is full, the parents are served round-robin. Calls for one parent are
@@ -101,6 +109,8 @@ export class Markers {
   #used = 0;
   #leaving = 0;
   #timer: TimerHandle | null = null;
+  /** Whether an idle marker might not have been swept yet. */
+  #needsSweep = false;
 
   constructor(session: Session) {
     this.#session = session;
@@ -110,11 +120,8 @@ export class Markers {
 
   /** Borrows an existing marker for one transaction. Return it with `giveBack` or `discard`. */
   take(location: MarkerLocation, signal?: AbortSignal): Marker | Promise<Marker> {
-    const free = this.#pools.get(location.parent)?.free.pop();
-    if (free !== undefined) {
-      this.#idle.delete(free);
-      return free;
-    }
+    const free = this.#takeFree(location.parent);
+    if (free !== undefined) return free;
     return abortable<Marker>(signal, (resolve, reject) => {
       const pool = this.#pools.getOrInsertComputed(location.parent, () => new Pool(location.parent));
       const waiter: Waiter = { location, resolve, reject, isOver: false };
@@ -126,6 +133,16 @@ export class Markers {
         if (pool.size === 0) this.#review(pool);
       };
     });
+  }
+
+  #takeFree(parent: string): Marker | undefined {
+    const marker = this.#pools.get(parent)?.free.pop();
+    if (marker === undefined) return undefined;
+    this.#idle.delete(marker);
+    // A kept marker might have been deleted long ago with its recipe. A write that used it could not survive a lost reply.
+    if (!marker.isKept || internalsOf(this.#session).hasZnode?.(marker.path) !== false) return marker;
+    this.discard(marker);
+    return this.#takeFree(parent);
   }
 
   /** For a marker whose version is known. */
@@ -145,9 +162,11 @@ export class Markers {
     if (pool.first !== undefined) return pool.waiting.shift()!.resolve(marker);
     this.#queued.delete(pool);
     marker.idleSince = this.#clock.now();
+    marker.isKept = false;
     pool.free.push(marker);
     if (!marker.isUndeletable) this.#idle.add(marker);
     this.#evict();
+    this.#needsSweep = true;
     this.#planSweep();
   }
 
@@ -177,7 +196,7 @@ export class Markers {
       return undefined;
     });
     pool.creating--;
-    if (czxid !== undefined) return this.#offer({ path, pool, czxid, version: 0, idleSince: 0 });
+    if (czxid !== undefined) return this.#offer({ path, pool, czxid, version: 0, idleSince: 0, isKept: false });
     this.#used -= pool.weight;
     pool.size--;
     this.#review(pool);
@@ -230,15 +249,29 @@ export class Markers {
     this.#review(pool);
   }
 
-  /** Deletes the markers last used before `time`, and further ones while usage is above the high-water mark. */
-  #evict(time = Number.NEGATIVE_INFINITY): void {
+  /** Deletes idle markers while usage is above the high-water mark. */
+  #evict(): void {
     for (const marker of this.#idle) {
-      if (marker.idleSince > time && this.#used - this.#leaving <= HIGH_WATER) return;
-      const { free } = marker.pool;
-      this.#idle.delete(marker);
-      free.splice(free.indexOf(marker), 1);
-      this.#delete(marker, true);
+      if (this.#used - this.#leaving <= HIGH_WATER) return;
+      this.#deleteIdle(marker);
     }
+  }
+
+  /** Deletes or keeps each marker that was last used before `time`. */
+  #sweep(time: number): void {
+    for (const marker of this.#idle) {
+      if (marker.idleSince > time) return;
+      if (this.#idle.size > KEPT.perSession || marker.pool.free.length > KEPT.perParent) this.#deleteIdle(marker);
+      else marker.isKept = true;
+    }
+    this.#needsSweep = false;
+  }
+
+  #deleteIdle(marker: Marker): void {
+    const { free } = marker.pool;
+    this.#idle.delete(marker);
+    free.splice(free.indexOf(marker), 1);
+    this.#delete(marker, true);
   }
 
   /** The timer runs only while the session is connected, so it never keeps a process alive on its own. */
@@ -246,10 +279,10 @@ export class Markers {
     if (this.#session.state !== 'connected') {
       if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
       this.#timer = null;
-    } else if (this.#timer === null && this.#idle.size > 0) {
+    } else if (this.#timer === null && this.#needsSweep) {
       this.#timer = this.#clock.setTimer(IDLE / 4, () => {
         this.#timer = null;
-        this.#evict(this.#clock.now() - IDLE);
+        this.#sweep(this.#clock.now() - IDLE);
         this.#planSweep();
       });
     }

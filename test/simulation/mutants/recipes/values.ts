@@ -95,10 +95,10 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   },
   {
     name: 'marks: idle ones stay',
-    why: 'a value with a mark below it cannot be deleted',
+    why: 'a session keeps only two for a recipe',
     rule: 'asyncUpdates',
     file: 'src/recipes/runtime/writer/markers.ts',
-    find: 'this.#evict(this.#clock.now() - IDLE);',
+    find: 'this.#sweep(this.#clock.now() - IDLE);',
     replace: '',
     seeds: 5,
   },

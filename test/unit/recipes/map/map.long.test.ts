@@ -14,6 +14,7 @@ import {
 import { createSimulation } from 'zab-ensemble/testing';
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
+import { latestTree } from '../../../support/latest-tree.ts';
 import { atOldServer, replaced, withoutEventZxids } from '../support/old-server.ts';
 
 let sim: Simulator;
@@ -34,9 +35,8 @@ const open = <T>(source: Source, path: string, codec: Codec<T>): Promise<SharedM
   sim.run(SharedMap.open(source, path, { codec }));
 const newPath = (): string => `/maps/${++paths}`;
 const entriesAt = (path: string): string[] | undefined =>
-  sim
-    .node(sim.leader!)
-    .tree.getChildren(path)
+  latestTree(sim)
+    .getChildren(path)
     ?.filter((name) => name !== '.map')
     .sort();
 const rejection = (call: Promise<unknown>) => expect(sim.run(call)).rejects;

@@ -19,6 +19,7 @@ import {
 } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
+import { latestTree } from '../../../support/latest-tree.ts';
 import { replaced } from '../support/old-server.ts';
 
 let sim: Simulator;
@@ -30,7 +31,7 @@ afterEach(() => sim.close());
 
 const open = (source, path = '/map') => sim.run(SharedMap.open(source, path, { codec: int }));
 const rejection = (call: Promise<unknown>) => expect(sim.run(call)).rejects;
-const tree = () => sim.node(sim.leader!).tree;
+const tree = () => latestTree(sim);
 const jobs = (path = '/mails') =>
   (tree().getChildren(`${path}/entries`) ?? []).sort().map((name) => tree().getData(`${path}/entries/${name}`)!.text());
 

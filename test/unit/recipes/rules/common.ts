@@ -173,7 +173,7 @@ function counting(inner: Clock): Clock & { readonly pending: ReadonlySet<unknown
 const TICK = 200;
 /** A silent server is given up after five ticks. Then a cleanup is awaited for a session timeout, or for a second. */
 const SHUTDOWN = 5 * TICK + 2 * TICK + 1000;
-/** How long a session that goes on may keep what nobody uses any more, such as the marks of its writes. */
+/** How long a session that goes on may keep what nobody uses any more, such as the surplus markers of its writes. */
 const LINGER = 30_000;
 
 /**
@@ -192,9 +192,14 @@ async function drained(
   }
 }
 
+const withoutKeptMarkers = (paths: readonly string[]): string[] =>
+  [...Map.groupBy(paths, (path) => /^(.*)\/mark-[^/]*$/.exec(path)?.[1])].flatMap(([parent, some]) =>
+    parent === undefined ? some : some.slice(2),
+  );
+
 /**
  * A shutdown finishes with or without a quorum. After it no timer of a recipe is pending, and no
- * ephemeral znode is left although the session goes on.
+ * ephemeral znode is left although the session goes on, except the two markers that it keeps for each recipe.
  */
 export const shutdown: Rule = (options) =>
   contest(
@@ -203,9 +208,8 @@ export const shutdown: Rule = (options) =>
       const clock = counting(client.clock);
       const ephemerals = (): readonly string[] => {
         const { leader } = sim;
-        return source.current === undefined || leader === undefined
-          ? []
-          : sim.treeOf(leader).getEphemerals(source.current.id, '/');
+        if (source.current === undefined || leader === undefined) return [];
+        return withoutKeptMarkers(sim.treeOf(leader).getEphemerals(source.current.id, '/'));
       };
       for (;;) {
         const leaving = new AbortController();

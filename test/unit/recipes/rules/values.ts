@@ -95,7 +95,8 @@ export const counterWithoutMarks: Rule = (options) =>
 
 /**
  * Async changes, some slow and some given up, are each made at most once, and not at all if their
- * caller was told so. Clients go on when an operator deletes the value. Their marks go when they stop.
+ * caller was told so. Clients go on when an operator deletes the value. When they stop, nothing but two markers
+ * of each stays.
  */
 export const asyncUpdates: Rule = (options) =>
   contest((sim, eventually, operate) => {
@@ -108,7 +109,13 @@ export const asyncUpdates: Rule = (options) =>
     const acknowledged: string[] = [];
     eventually('NoIdleMarks', () => {
       isStopped = true;
-      return sim.servers.every((id) => (sim.treeOf(id).getChildren('/lists/a') ?? []).length === 0);
+      return sim.servers.every((id) => {
+        const tree = sim.treeOf(id);
+        const owners = (tree.getChildren('/lists/a') ?? []).map(
+          (name) => tree.exists(`/lists/a/${name}`)!.ephemeralOwner,
+        );
+        return [...Map.groupBy(owners, String)].every(([owner, all]) => owner !== '0' && all.length <= 2);
+      });
     });
     return async ({ source, clock, sleep, chance, turn }) => {
       const shared = new SharedValue(source, '/lists/a', { codec: json<string[]>(), initial: [], clock });

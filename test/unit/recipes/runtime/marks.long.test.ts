@@ -24,7 +24,7 @@ describe('the marks of a session', () => {
     ['short', 1200, ''],
     ['long', 100, 'x'.repeat(4000)],
   ])(
-    'are bounded while it writes many %s paths at once, and are deleted when they are idle',
+    'are bounded while it writes many %s paths at once, and all but the latest are deleted when they are idle',
     async (name, count, padding) => {
       const session = await sim.openSession(1);
       const [marks, most] = [new Set<string>(), { count: 0, bytes: 0 }];
@@ -46,7 +46,9 @@ describe('the marks of a session', () => {
       expect(most.count).toBeGreaterThan(10);
       expect(most.count).toBeLessThanOrEqual(1024);
       expect(most.bytes).toBeLessThan(135 * 1024);
-      await sim.until(() => marks.size === 0, 10_000);
+      await sim.advance(10_000);
+      expect(marks.size).toBeLessThanOrEqual(128);
+      expect(marks.size).toBeGreaterThan(0);
       await sim.run(session.delete(`/${name}/${padding}0`));
       stop();
     },
@@ -58,6 +60,43 @@ describe('the marks of a session', () => {
     const before = sim.node(1).tree.lastZxid;
     for (let i = 0; i < 20; i++) await sim.advance(1000).then(() => sim.run(counter.add()));
     expect(sim.node(1).tree.lastZxid.subtract(before).toNumber()).toBe(20);
+  });
+});
+
+describe('a kept marker', () => {
+  const lastZxid = () => sim.node(1).tree.lastZxid;
+
+  it('lets a write after an hour take one transaction, and costs none meanwhile', async () => {
+    const counter = new Counter(await sim.openSession(1), '/quiet', { clock });
+    await sim.run(counter.add());
+    await sim.advance(20_000);
+    const before = lastZxid();
+    await sim.advance(3_600_000);
+    expect(await sim.run(counter.add())).toBe(2);
+    expect(lastZxid().subtract(before).toNumber()).toBe(1);
+  });
+
+  it('is one of two that remain of a burst', async () => {
+    const session = await sim.openSession(1);
+    await sim.run(Promise.all(times(20, () => exactlyOnce(session, { parent: '/burst', data: '', clock }, []))));
+    expect((await marksOf(session)).length).toBeGreaterThan(2);
+    await sim.advance(6000);
+    expect(await marksOf(session)).toHaveLength(2);
+  });
+
+  it('is not used after its recipe was deleted, so that a lost request is still repeated', async () => {
+    const session = await sim.openSession(1);
+    let losses = 0;
+    const multi = (operations: MultiOperation[]) =>
+      losses-- > 0
+        ? Promise.reject(new ZabError('CONNECTION_LOSS', 'it is lost', 'unknown'))
+        : session.multi(operations);
+    const counter = new Counter(replaced(session, { multi }), '/deleted', { clock });
+    await sim.run(counter.add());
+    await sim.advance(6000);
+    await sim.run(session.deleteTree('/deleted'));
+    losses = 1;
+    expect(await sim.run(counter.add())).toBe(1);
   });
 });
 

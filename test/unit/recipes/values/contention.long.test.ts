@@ -3,6 +3,7 @@ import type { Session } from 'zab-ensemble';
 import { CountdownLatch, Counter, decimal, IdAllocator, json, SharedValue, text } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
+import { latestTree } from '../../../support/latest-tree.ts';
 import { replaced } from '../support/old-server.ts';
 
 let sim: Simulator;
@@ -16,7 +17,7 @@ const PATH = '/hot';
 const QUEUE = '/hot/mark-turns';
 
 const times = <T>(length: number, make: (n: number) => T): T[] => Array.from({ length }, (_, n) => make(n));
-const tree = () => sim.node(sim.leader!).tree;
+const tree = () => latestTree(sim);
 const tickets = (): readonly string[] => tree().getChildren(QUEUE) ?? [];
 const sessions = (count: number): Promise<Session[]> =>
   Promise.all(times(count, (n) => sim.openSession(sim.servers[n % 3])));
