@@ -12,7 +12,7 @@ export interface Contender {
   /** The `label` that the client passed in its options. */
   readonly label: string;
   readonly holds: boolean;
-  /** Its fencing token. */
+  /** Its fencing token. A waiter for one of several permits gets a later one with its permit. */
   readonly token: Long;
   /** The id of its session. */
   readonly session: Long;

@@ -5,10 +5,13 @@ import { anySignal, until } from '../../io/async/waits.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
 import { recipePath } from '../runtime/options.ts';
-import { ZnodePresence } from '../runtime/watches/presence.ts';
-import { childPath, remove } from '../runtime/znodes/own-znode.ts';
+import { readNow } from '../runtime/retry.ts';
+import { DeletedError, ZnodePresence } from '../runtime/watches/presence.ts';
+import { childPath, type OwnZnode, remove } from '../runtime/znodes/own-znode.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
+import { Entrants } from './entrants.ts';
+import { takeFreePermit } from './free-permit.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 import { PermitPool } from './permit-pool.ts';
 import { signedId } from './signature.ts';
@@ -16,8 +19,9 @@ import type { Report, Ticket } from './ticket.ts';
 import { type LockOptions, layoutOf, lockOptions, WaitQueue } from './wait-queue.ts';
 
 /**
- * A fair counting semaphore: at most `limit` clients hold it at a time, in request order. Each holder has a permit
- * znode. An internal lock lets one client at a time wait for a free permit and take it.
+ * A fair counting semaphore: at most `limit` clients hold it at a time, and none takes a permit for which an earlier one
+ * waits. Each holder has a permit znode. When they are all taken, an internal lock lets one client at a time wait for the
+ * next.
  */
 export class Semaphore extends Acquirable {
   readonly #limit: number;
@@ -42,7 +46,37 @@ export class Semaphore extends Acquirable {
     isBlocking: boolean,
     report?: Report,
   ): Promise<Hold | undefined> {
-    await this.#pool.checkLimit(this.source, session, signal);
+    const [pool, queue] = [this.#pool, this.#queue.path];
+    await pool.checkLimit(this.source, session, signal);
+    using entrants = Entrants.join(session, queue);
+    const terms = { source: this.source, pool, queue, limit: this.#limit };
+    const { ahead, pass } = entrants.takePlace();
+    let permit: OwnZnode | undefined;
+    try {
+      permit = await takeFreePermit(terms, session, entrants, this.#newPermit(session), signal);
+      if (permit === undefined) await until(signal, ahead);
+    } finally {
+      pass();
+    }
+    if (permit !== undefined) return holdOf(session, permit, signal);
+    entrants.queued++;
+    try {
+      return await this.#enterByQueue(session, signal, isBlocking, report);
+    } finally {
+      entrants.queued--;
+    }
+  }
+
+  #newPermit(session: Session): string {
+    return this.#pool.pathOf(signedId(session, this.clock.wall()));
+  }
+
+  async #enterByQueue(
+    session: Session,
+    signal: AbortSignal,
+    isBlocking: boolean,
+    report?: Report,
+  ): Promise<Hold | undefined> {
     const ticket = isBlocking
       ? await this.#queue.take(session, signal, true, report)
       : await this.#takeUnlessFull(session, signal);
@@ -82,16 +116,16 @@ export class Semaphore extends Acquirable {
     }
   }
 
-  /** The token is the ticket's, because permits are granted in queue order. */
   async #takePermit(session: Session, ticket: Ticket, signal: AbortSignal): Promise<Hold> {
-    const path = this.#pool.pathOf(signedId(session, this.clock.wall()));
+    const path = this.#newPermit(session);
     const exchanged = this.#pool.exchange(session, ticket, path);
+    let czxid: OwnZnode['czxid'];
     try {
       await until(signal, exchanged);
       ticket.forget();
-      using presence = new ZnodePresence(session, path);
-      await presence.confirm(signal);
-      return new ZnodeHold(session, { path, czxid: ticket.czxid });
+      // Free permits can overtake a ticket, so the token is the permit's. A single permit goes strictly by the queue, where
+      // 0.8.0 uses the ticket's.
+      czxid = this.#limit === 1 ? ticket.czxid : await czxidOf(session, path, signal);
     } catch (error) {
       cleanUpInBackground(
         session,
@@ -102,6 +136,7 @@ export class Semaphore extends Acquirable {
       );
       throw error;
     }
+    return holdOf(session, { path, czxid }, signal);
   }
 
   /** The permit holders, then the waiters. */
@@ -109,5 +144,23 @@ export class Semaphore extends Acquirable {
     const holders = await this.#pool.holders(session, signal);
     const waiting = await this.#queue.contenders(session, signal);
     return [...holders, ...waiting.map((one) => ({ ...one, holds: false }))];
+  }
+}
+
+async function czxidOf(session: Session, path: string, signal: AbortSignal): Promise<OwnZnode['czxid']> {
+  const stat = await readNow(session, signal, () => session.exists(path, { signal }));
+  if (stat === null) throw new DeletedError(path);
+  return stat.czxid;
+}
+
+/** Deletes the permit if the hold cannot start. */
+async function holdOf(session: Session, permit: OwnZnode, signal: AbortSignal): Promise<Hold> {
+  try {
+    using presence = new ZnodePresence(session, permit.path);
+    await presence.confirm(signal);
+    return new ZnodeHold(session, permit);
+  } catch (error) {
+    cleanUpInBackground(session, remove(session, permit.path));
+    throw error;
   }
 }

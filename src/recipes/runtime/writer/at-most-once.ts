@@ -13,17 +13,19 @@ export interface SendOptions {
 
 /**
  * Executes a transaction without a marker. Rejects with a transient error if the reply is lost, so it is for callers
- * that can tell from the tree what became of their operations.
+ * that can tell from the tree what became of their operations. The requests that `sent` makes follow it directly.
  */
 export function atMostOnce(
   session: Session,
   operations: readonly MultiOperation[],
-  { signal, verify, sending }: SendOptions,
+  { signal, verify, sending, sent }: SendOptions & { sent?(): void },
 ): Promise<readonly MultiResult[]> {
   return sentOnce(session, signal, () => {
     verify?.();
     if (!signal?.aborted) sending?.();
-    return confirming(session, request(session, operations, signal));
+    const reply = confirming(session, request(session, operations, signal));
+    sent?.();
+    return reply;
   });
 }
 

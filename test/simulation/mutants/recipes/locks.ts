@@ -6,6 +6,7 @@ type LockMutant = RecipeMutant<keyof typeof rules>;
 const line = 'src/recipes/locks/ticket.ts';
 const hold = 'src/recipes/locks/hold.ts';
 const semaphore = 'src/recipes/locks/semaphore.ts';
+const freePermit = 'src/recipes/locks/free-permit.ts';
 const pool = 'src/recipes/locks/permit-pool.ts';
 const presence = 'src/recipes/runtime/watches/presence.ts';
 const multiLock = 'src/recipes/locks/multi-lock.ts';
@@ -124,6 +125,33 @@ const inSemaphores: readonly LockMutant[] = [
     file: pool,
     find: 'names.length < this.#limit',
     replace: 'names.length <= this.#limit',
+    seeds: 10,
+  },
+  {
+    name: 'semaphore: a permit is kept without a count',
+    why: 'another client might have taken the last free one meanwhile',
+    rule: 'semaphore',
+    file: freePermit,
+    find: ' && total <= limit',
+    replace: '',
+    seeds: 10,
+  },
+  {
+    name: 'semaphore: a free permit ignores the waiters',
+    why: 'the first of them might be about to create the same permit',
+    rule: 'semaphore',
+    file: freePermit,
+    find: '(tickets?.numChildren ?? 0) + ',
+    replace: '',
+    seeds: 10,
+  },
+  {
+    name: 'semaphore: a permit beyond the limit stays',
+    why: 'it would be unavailable until the session ends',
+    rule: 'semaphore',
+    file: freePermit,
+    find: '  await until(signal, awaitCleanup(session, remove(session, path)));\n',
+    replace: '',
     seeds: 10,
   },
   {

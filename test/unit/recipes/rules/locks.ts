@@ -10,6 +10,7 @@ import {
   Semaphore,
 } from 'zab-ensemble/recipes';
 import type { Chance, ExploreOptions } from 'zab-ensemble/testing';
+import { Op } from '../../../../src/base/model/codes.ts';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
 import {
   type Client,
@@ -273,26 +274,50 @@ export const multiLock: Rule = (options) =>
     { ...RESTLESS, ...options },
   );
 
-/** A semaphore never has more holders than its limit, gives leases in order, and everyone gets one. */
+/** Checks that waiters get their permits in order. Returns the zxids of the permits that were created without a ticket. */
+function watchPermits(sim: Simulator, inLine: string, leased: string): Set<string> {
+  const direct = new Set<string>();
+  sim.addProbe({
+    applied: (_server, { header, body }, tree) => {
+      const paths = ('txns' in body ? body.txns : [body]).map((part) => ({ type: part.type, path: part.path ?? '' }));
+      if (!paths.some(({ type, path }) => type !== Op.delete && path.startsWith(`${leased}/`))) return;
+      const ticket = paths.findLast(({ type, path }) => type === Op.delete && path.startsWith(`${inLine}/`))?.path;
+      if (ticket === undefined) return void direct.add(String(header.zxid));
+      const earlier = tree.getChildren(inLine)?.find((name) => name.slice(-10) < ticket.slice(-10));
+      if (earlier !== undefined) sim.kernel.fail(new Error(`InOrder: ${ticket} has got a permit before ${earlier}`));
+    },
+  });
+  return direct;
+}
+
+/**
+ * A semaphore never has more holders than its limit. Waiters get their permits in order, a call passes them only if that
+ * leaves a permit for each, and everyone gets one.
+ */
 export const semaphore: Rule = (options) =>
   contest(
     (sim, eventually, operate) => {
       const layout = layoutOf(sim.seed);
-      const limit = 2;
+      // With the higher limit, permits are often free.
+      const limit = sim.seed % 4 < 2 ? 2 : 5;
       const path = '/semaphore';
       const [inLine, leased] = layout === 'kazoo' ? [`${path}-__lock__`, path] : [`${path}/locks`, `${path}/leases`];
       const [line, leases] = [new Departed(sim, inLine), new Departed(sim, leased)];
       const attempts = new Attempts(sim, [line, leases], eventually, operatorAt(operate, path, inLine), limit);
-      const tokens = new Tokens();
+      const [tokens, granted, direct] = [new Tokens(), new Set<string>(), watchPermits(sim, inLine, leased)];
       return (client) =>
         attempts.make(client, async (label) => {
           const hold = await take(
             new Semaphore(client.source, path, limit, { clock: client.clock, label, layout }),
             client.chance,
           );
-          if (leases.most > limit) throw new Error(`Limit: there were ${leases.most} leases`);
           if (hold === undefined) return;
-          line.mustBeGone(hold.token, ANY_LOCK, 'InOrder');
+          granted.add(String(hold.token));
+          const held = leases.living.filter(({ czxid }) => granted.has(String(czxid)));
+          if (held.length > limit) throw new Error(`Limit: ${held.length} leases are held`);
+          const earlier = [...line.living, ...leases.living].filter(({ czxid }) => compareZxid(czxid, hold.token) < 0);
+          if (direct.has(String(hold.token)) && earlier.length >= limit)
+            throw new Error(`InOrder: ${label} has taken the permit of one of ${earlier.map((one) => one.label)}`);
           tokens.give(hold.token);
           attempts.holds(client, path, hold.signal, label);
           await attempts.use(hold, label, [leases], client);

@@ -27,8 +27,6 @@ export class Departed {
   readonly #folder: string;
   readonly #living = new Map<string, Living>();
   readonly #gone = new Set<string>();
-  /** How many there were at once, at most. */
-  most = 0;
 
   constructor(sim: Simulator, folder: string) {
     this.#sim = sim;
@@ -49,7 +47,6 @@ export class Departed {
       this.#living.delete(name);
       this.#gone.add(name);
     }
-    this.most = Math.max(this.most, this.#living.size);
   }
 
   /** What a server finds in its log when it starts is nowhere told as applied. */
@@ -60,8 +57,12 @@ export class Departed {
 
   /** The data of those that are there. */
   get labels(): readonly string[] {
+    return this.living.map(({ label }) => label);
+  }
+
+  get living(): readonly Living[] {
     this.#lookAround();
-    return [...this.#living.values()].map(({ label }) => label);
+    return [...this.#living.values()];
   }
 
   /**
