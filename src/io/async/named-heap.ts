@@ -17,6 +17,10 @@ export class NamedHeap<T extends { readonly name: string }> {
     this.#heap = new Heap(this.#compare, (placed, at) => (placed.at = at));
   }
 
+  get size(): number {
+    return this.#places.size;
+  }
+
   get top(): T | undefined {
     return this.#heap.items[0]?.item;
   }

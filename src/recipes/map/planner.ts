@@ -21,6 +21,7 @@ import {
   SHARED_BYTES,
 } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
+import { CONFLICTS } from '../runtime/writer/transaction.ts';
 import type { WriteCall } from '../runtime/writer/write-call.ts';
 import { WriteTurn } from '../runtime/writer/write-turn.ts';
 import type { Writer } from '../runtime/writer/writer.ts';
@@ -267,6 +268,9 @@ export class MapPlanner implements Planner<MapCall, void> {
       // Another map that has been closed shows nothing any more, which must not fail the calls.
       applied: () => this.#catchUp(round, attempt, true),
       refused: (error, failed) => {
+        // The claim of a successor must not cost a transaction its room.
+        if (!CONFLICTS.includes(error.number ?? 0) && sections.some(({ queues }) => queues?.hasSuccessors))
+          return this.#planOf(round, prepared, true);
         const queues = sections.find((section) => isOnQueue(section, failed))?.queues;
         if (queues === undefined) return this.#refused(round, prepared, error, failed);
         return this.#repair(round, prepared, queues, error, failed!);

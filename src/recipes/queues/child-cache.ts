@@ -32,6 +32,8 @@ export class ChildCache extends ChildTracker {
   /** The `cversion` of the last list, plus the events since. */
   #version = 0;
   #unusedEvents = 0;
+  /** Whether a short list is watched too. */
+  #isFollowed = false;
   /** The number of children by the Stat of this refresh, or Infinity if it has read none. */
   #expected = 0;
   #tooLong: { readonly error: ZabError; readonly count: number; readonly at: number } | undefined;
@@ -49,22 +51,36 @@ export class ChildCache extends ChildTracker {
     return this.#names.has(name);
   }
 
+  /** Watches even a short list from the next refresh on, until that is of no use. Returns false if it does already. */
+  follow(): boolean {
+    const isNew = !this.#isFollowed;
+    this.#isFollowed = true;
+    return isNew;
+  }
+
+  /** Returns whether events have kept the names current, so that the caller needs no refresh. */
+  useEvents(): boolean {
+    this.#unusedEvents = 0;
+    return this.isWatched && !this.hasOutdated;
+  }
+
   /** Makes the names as current as a read would be. Rejects with MARSHALLING_ERROR for a list over the reply limit. */
   async refresh(signal: AbortSignal): Promise<void> {
     const { session, clock } = this;
     this.#unusedEvents = 0;
-    if (this.#isShort) return this.#list(Number.POSITIVE_INFINITY, signal);
+    const isFollowed = this.#isFollowed;
+    if (this.#isShort && !isFollowed) return this.#list(Number.POSITIVE_INFINITY, signal);
     const stat = await readNow(session, signal, () => session.exists(this.root));
     const count = stat?.numChildren ?? 0;
-    if (count < LONG / 2) this.unwatch();
-    if (stat === null || count === 0)
+    if (count < LONG / 2 && !isFollowed) this.unwatch();
+    if (count === 0 && !isFollowed)
       return this.size === 0 ? undefined : this.fetch(this.root, false, async () => ({ children: [] }));
     // Events precede the reply. Some are missing only if the server withholds them, as for an ACL.
-    if (this.isWatched && ((this.#version - stat.cversion) | 0) >= 0) return;
+    if (this.isWatched && ((this.#version - (stat?.cversion ?? 0)) | 0) >= 0) return;
     const tooLong = this.#tooLong;
     if (tooLong !== undefined && count > LONG && (count >= tooLong.count || clock.now() - tooLong.at < BACKOFF))
       throw tooLong.error;
-    if (count > LONG) this.watch();
+    if (count > LONG || isFollowed) this.watch();
     await this.#list(count, signal);
   }
 
@@ -102,7 +118,9 @@ export class ChildCache extends ChildTracker {
     if ((type !== 'created' && type !== 'deleted') || split(path)[0] !== this.root) return;
     this.#version = (this.#version + 1) | 0;
     super.changed(event);
-    if (!this.hasOutdated && ++this.#unusedEvents > this.#names.size + SPARE_EVENTS) this.unwatch();
+    if (this.hasOutdated || ++this.#unusedEvents <= this.#names.size + SPARE_EVENTS) return;
+    this.#isFollowed = false;
+    this.unwatch();
   }
 
   protected childrenOf(): Iterable<string> {
@@ -117,7 +135,8 @@ export class ChildCache extends ChildTracker {
   }
 
   protected missing(path: string): void {
-    if (path === this.root) this.unwatch();
+    // A followed parent need not exist yet. Any names might come from events after the reply, and must be listed again.
+    if (path === this.root && (!this.#isFollowed || this.size > 0)) this.unwatch();
     const names = path === this.root ? this.#names : [split(path)[1]];
     for (const name of names) if (this.#names.delete(name)) this.#observer.removed(name);
   }

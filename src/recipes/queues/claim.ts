@@ -13,6 +13,7 @@ import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { attemptsIn, refund, refundsIn } from './attempt-count.ts';
+import type { SuccessorSlot } from './claim-plan.ts';
 import type { QueueContext } from './context.ts';
 import { learnTime } from './delays.ts';
 import type { Holder } from './element-writes.ts';
@@ -67,6 +68,8 @@ export class Claim implements Holder {
   isPrepaid: boolean;
   /** Whether it has ended because a znode of it was deleted. */
   wasDeleted = false;
+  /** A worker sets this for an element with an ordering key. */
+  successor: SuccessorSlot | undefined;
   readonly #znodes: HeldZnodes;
   #link: Link | undefined;
   readonly #position: number;
@@ -165,6 +168,7 @@ export class Claim implements Holder {
       extra,
       check: key ? check : undefined,
       bytes: this.#bytes,
+      successor: this.successor,
       plan: () => this.removal(),
     };
     return this.removing(writeElement(this.context, write, signal));

@@ -10,12 +10,13 @@ import { nextSlice } from '../runtime/slices.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import type { Claim } from './claim.ts';
+import { type ClaimTerms, MAX_CLAIMS, type Won } from './claim-plan.ts';
 import type { QueueContext } from './context.ts';
 import { ElementBacklog } from './element-backlog.ts';
 import type { Rejections } from './rejections.ts';
 import { releasesIn } from './releases.ts';
 import { type QueuedAttempt, retryInQueue } from './retry-in-queue.ts';
-import { claimElement } from './taker.ts';
+import { claimElement, receiveClaim } from './taker.ts';
 
 /*
  * A consumer finds and claims elements for the calls of one Queue. A *claim* is an ephemeral znode in `taken` with the
@@ -44,9 +45,6 @@ const MAX_TRIES = 5;
  * row "job, 16" of the `everyday` benchmark loses 22%.
  */
 const mostSkipped = (count: number): number => Math.max(31, 7 * Math.min(count, 16));
-
-/** The most elements that one transaction claims. The name of a dead letter has two digits for their position. */
-const MAX_WIDTH = 64;
 
 /** The result of a search: empty if there are no elements, undefined if a retry might find some. */
 type Found = Claim[] | undefined;
@@ -204,25 +202,23 @@ export class Consumer {
     await releasesIn(context);
     const drawn = this.#draw(session, count);
     const backlog = (this.#backlog = ElementBacklog.of(context, this.#backlog));
-    const entries = await backlog.first(count + drawn, rejections, signal);
+    const entries = await backlog.first(count + drawn, rejections, signal, attempts !== undefined);
     if (entries.length === 0 || signal.aborted) return [];
     const skipped = backlog.claimCount > this.#held ? drawn : 0;
     // No element is left behind for one of a lower priority.
     const peers = entries.findLastIndex(({ priority }) => priority === entries[0].priority) + 1;
     const from = Math.min(skipped, Math.max(0, peers - count));
-    const label = this.#label === undefined ? (internalsOf(session).processName ?? '') : this.#label;
+    const label = this.#labelIn(session);
     let key: symbol;
     const results = await Promise.allSettled(
       entries.slice(from, from + count).map((entry, i) => {
-        if (i % MAX_WIDTH === 0) key = Symbol('claims');
+        if (i % MAX_CLAIMS === 0) key = Symbol('claims');
         return claimElement(context, { key, entry, label, attempts });
       }),
     );
     const answers = results.filter((result) => result.status === 'fulfilled').map(({ value }) => value);
     const found = answers.filter((answer) => typeof answer === 'object');
-    const held = found.filter(({ lost }) => !lost.aborted);
-    this.#held += held.length;
-    for (const { lost } of held) lost.addEventListener('abort', () => this.#held--);
+    for (const claim of found) this.#count(claim);
     if (found.length === answers.length) this.#spread = Math.floor(0.9 * this.#spread);
     else if (
       this.#spread > 0 ||
@@ -234,6 +230,30 @@ export class Consumer {
     const failure = results.find((result) => result.status === 'rejected');
     if (failure !== undefined) throw failure.reason;
     return undefined;
+  }
+
+  /** The next element of the job's ordering key, unless the available elements would fill all of a worker's `slots`. */
+  successorOf({ context: { session }, entry }: Claim, slots: number, attempts: number): ClaimTerms | undefined {
+    const next = this.#backlog?.successorOf(session, entry, slots);
+    return next && { entry: next, label: this.#labelIn(session), attempts };
+  }
+
+  /** The claim of a successor, if its transaction has won it. Never rejects. */
+  async receive(context: QueueContext, { entry }: ClaimTerms, won: Promise<Won>): Promise<Claim | undefined> {
+    const result = await receiveClaim(context, entry, () => won).catch(() => undefined);
+    if (typeof result !== 'object') return undefined;
+    this.#count(result);
+    return result;
+  }
+
+  #labelIn(session: Session): DataInput {
+    return this.#label === undefined ? (internalsOf(session).processName ?? '') : this.#label;
+  }
+
+  #count({ lost }: Claim): void {
+    if (lost.aborted) return;
+    this.#held++;
+    lost.addEventListener('abort', () => this.#held--);
   }
 
   /** How many elements to skip. Sessions draw different numbers. Whole batches of `count` are less likely to overlap. */

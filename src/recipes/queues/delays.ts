@@ -92,6 +92,10 @@ export class Delays {
     return this.#waiting.top === undefined;
   }
 
+  get hasDue(): boolean {
+    return (this.#waiting.top?.readyAt ?? Number.POSITIVE_INFINITY) <= this.#context.clock.now();
+  }
+
   /** Resolves when `release` must be called again, unless the list changes first. */
   async untilDue(signal: AbortSignal): Promise<void> {
     const context = this.#context;

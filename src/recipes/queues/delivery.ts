@@ -178,6 +178,11 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#claim.nativeLost;
   }
 
+  /** Whether nothing has begun to end the delivery. */
+  get isOpen(): boolean {
+    return !this.#isOver && this.#ending === undefined;
+  }
+
   /** Runs the work on this delivery as a job. `limit` aborts `signal`, and ends the wait for the work. */
   perform<R>(job: () => R, limit?: AbortSignal, announcesCalls = false): Promise<Awaited<R>> {
     limit?.addEventListener('abort', () => {

@@ -1,3 +1,4 @@
+import type { Session } from '../../api/session.ts';
 import { onState } from '../../client/kept/session-state.ts';
 import { NamedHeap } from '../../io/async/named-heap.ts';
 import { firstOf } from '../../io/async/waits.ts';
@@ -84,19 +85,39 @@ export class ElementBacklog {
     return this.#taken.size;
   }
 
-  /** The first `count` unclaimed elements that the caller does not skip, including delayed ones that are due. */
-  first(count: number, rejections: Rejections, signal: AbortSignal): Promise<ElementName[]> {
+  /**
+   * The first `count` unclaimed elements that the caller does not skip, including delayed ones that are due. If the
+   * caller `wantsSuccessors` of elements with ordering keys, the view stays current from then on.
+   */
+  first(count: number, rejections: Rejections, signal: AbortSignal, wantsSuccessors = false): Promise<ElementName[]> {
     const finding = this.#last.then(async () => {
       for (;;) {
         await this.#refresh(signal);
         if (await this.#delays.release(signal)) await this.#refresh(signal);
         if (!this.#subqueues.isSettled) await this.#subqueues.settle(signal);
         const found = this.#firstExcept(count, rejections.skipped(this.#entries));
+        if (wantsSuccessors && found.some(({ keyPrefix }) => keyPrefix !== '') && this.#follow()) continue;
         if (found.length > 0 || this.#subqueues.isSettled) return found;
       }
     });
     this.#last = finding.catch(() => {});
     return finding;
+  }
+
+  /** Returns whether that needs a refresh. */
+  #follow(): boolean {
+    return [this.#taken.follow(), this.#entries.follow()].includes(true);
+  }
+
+  /**
+   * The element that follows a claimed `head` in its subqueue. Undefined if there is none, if only a request could tell,
+   * or if at least `slots` other elements are available.
+   */
+  successorOf(session: Session, head: ElementName, slots: number): ElementName | undefined {
+    if (session !== this.#context.session || !this.#entries.useEvents() || !this.#taken.useEvents()) return undefined;
+    this.#wasUsed = true;
+    const left = slots - Number(this.#delays.hasDue);
+    return this.#subqueues.successorOf(head, (unknown) => this.#free.size + unknown < left);
   }
 
   #added(name: string): void {

@@ -6,6 +6,7 @@ import { type Next, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
 import { type CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
+import { planSuccessors, type SuccessorSlot } from './claim-plan.ts';
 import { markersOf, type QueueContext } from './context.ts';
 import { repairQueue } from './repair.ts';
 
@@ -28,6 +29,8 @@ export interface ElementWrite extends CallTerms {
   plan(signal: AbortSignal): readonly MultiOperation[] | Promise<readonly MultiOperation[]>;
   /** The caller's own operations. They require a key. */
   readonly extra?: readonly MultiOperation[];
+  /** Only a completion can have one. */
+  readonly successor?: SuccessorSlot | undefined;
 }
 
 type Call = WriteCall<ElementWrite>;
@@ -81,13 +84,20 @@ async function plan(context: QueueContext, round: Round<Call>): Promise<Next<Cal
   }
   const claims = calls.map(({ write }) => write.claim).filter((claim) => claim !== undefined);
   const extra = calls[0]?.write.extra ?? [];
+  const slots = calls.map(({ write }) => write.successor);
+  const planning = planSuccessors(context, slots, signal);
+  const successors = planning && (await planning);
+  const all = [...generationChecks(claims), ...(successors?.operations ?? []), ...operations, ...extra];
   return {
     calls,
-    operations: [...generationChecks(claims), ...operations, ...extra],
+    operations: all,
+    ...(successors && { sections: [{ calls, operations: all, sent: successors.sent }] }),
     verify: () => {
       for (const { isLost, lost } of claims) if (isLost) throw lost.reason;
     },
     refused: async (error, failed) => {
+      // A successor must not fail a completion, so the retry has none.
+      if (successors !== undefined) return undefined;
       // The caller knows only its own operations.
       if (failed !== undefined && extra.includes(failed))
         throw refused((error as MultiError).results.slice(-extra.length));

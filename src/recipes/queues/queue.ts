@@ -315,6 +315,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
           (context, signal) => this.#consumer.take(context, { count: Math.min(count, MAX_TAKE), attempts }, signal),
           { isIdempotent: true },
         ),
+      consumer: this.#consumer,
       decode: (claim) => this.#decode(claim),
       failed: (error, claim, attempt) => {
         const { entry, callerId } = claim;

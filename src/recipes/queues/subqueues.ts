@@ -1,8 +1,9 @@
 import type Long from 'long';
+import type { Stat } from '../../base/model/records.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { SteadyMap } from '../../base/util/steady-map.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
-import { internalsOf } from '../../client/session/internals.ts';
+import { internalsOf, type SessionInternals } from '../../client/session/internals.ts';
 import { Heap } from '../../io/async/heap.ts';
 import { inSlices, nextSlice, type SlicedWork } from '../runtime/slices.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -25,7 +26,7 @@ import type { ElementName } from './layout.ts';
  *   of its subqueue. Its new znode is created before the old one is deleted, so that no view lacks both.
  */
 
-/** The number of czxids that are read at a time over the network. */
+/** The number of czxids that are read at a time over the network, and in process without yielding. */
 const PAGE = 256;
 /** The most czxids of one subqueue that a search reads before it serves the other keys. */
 const STEP = 4096;
@@ -41,6 +42,12 @@ interface Ranked {
   readonly czxid: Long;
 }
 
+/** An element that is gone comes first until the view has lost it too, because it might have been postponed. */
+const rankedBy = (entry: ElementName, stat: Stat | null | undefined): Ranked => ({
+  entry,
+  czxid: stat?.czxid ?? ZXID_NONE,
+});
+
 const byArrival = (a: Ranked, b: Ranked): number =>
   compareZxid(a.czxid, b.czxid) || (a.entry.sequence - b.entry.sequence) | 0;
 
@@ -54,6 +61,8 @@ class Subqueue {
   unread: ElementName[] = [];
   /** The elements that have appeared since those were chosen. */
   later: ElementName[] = [];
+  /** The name of its head, which is in none of the lists. */
+  head: string | undefined;
   /** Whether it has had a head. */
   hasStarted = false;
 }
@@ -62,6 +71,7 @@ class Subqueue {
 export class Subqueues {
   readonly #context: QueueContext;
   readonly #entries: ChildCache;
+  readonly #peek: SessionInternals['peek'];
   readonly #promoted: (name: string) => void;
   readonly #subqueues = new SteadyMap<string, Subqueue>();
   /** The heads by name, except those that are not due yet. */
@@ -76,6 +86,7 @@ export class Subqueues {
   constructor(context: QueueContext, entries: ChildCache, promoted: (name: string) => void) {
     this.#context = context;
     this.#entries = entries;
+    this.#peek = internalsOf(context.session).peek;
     this.#promoted = promoted;
   }
 
@@ -104,6 +115,7 @@ export class Subqueues {
   remove(entry: ElementName): void {
     const subqueue = this.#subqueues.get(entry.keyPrefix)!;
     this.#heads.delete(entry.name);
+    if (subqueue.head === entry.name) subqueue.head = undefined;
     if (entry.due > 0) subqueue.postponed--;
     if (--subqueue.size > 0) return void this.#changed.add(subqueue);
     this.#subqueues.delete(entry.keyPrefix);
@@ -119,6 +131,7 @@ export class Subqueues {
     const subqueue = this.#subqueues.get(entry.keyPrefix)!;
     const head = subqueue.hasStarted ? { ...entry, sequence: this.#latest, promotion: ++this.#promotions } : entry;
     subqueue.hasStarted = true;
+    subqueue.head = entry.name;
     this.#heads.set(entry.name, head);
     this.#promoted(entry.name);
   }
@@ -135,6 +148,22 @@ export class Subqueues {
     await inSlices(this.#context, this.#rank(subqueues, (await this.#withCzxids(entries, signal)).values()));
   }
 
+  /**
+   * The element that becomes the head after `head`, if that is known without a request. This first finds the evident
+   * heads of the other subqueues, and gives up unless `mayPass` accepts the number of those that stay unknown.
+   */
+  successorOf(head: ElementName, mayPass: (unknown: number) => boolean): ElementName | undefined {
+    let unknown = 0;
+    for (const changed of this.#changed) {
+      if (!mayPass(unknown)) return undefined;
+      if (!this.#findHead(changed)) unknown++;
+    }
+    const subqueue = this.#subqueues.get(head.keyPrefix);
+    if (subqueue?.head !== head.name || subqueue.postponed > Number(head.due > 0) || !mayPass(unknown))
+      return undefined;
+    return this.#rankEvident(subqueue) ? subqueue.ranked.items[0]?.entry : undefined;
+  }
+
   readonly #exists = ({ name }: ElementName): boolean => this.#entries.has(name);
 
   /** Collects the subqueues whose head is not evident. */
@@ -147,42 +176,53 @@ export class Subqueues {
 
   *#rank(subqueues: readonly Subqueue[], read: Iterator<Ranked>): SlicedWork {
     for (const subqueue of subqueues) {
-      for (const _ of subqueue.unread.splice(-STEP)) yield subqueue.ranked.push(read.next().value);
+      // The elements stay in `unread` until all are ranked, because `successorOf` can run between two slices.
+      const count = Math.min(subqueue.unread.length, STEP);
+      for (let i = 0; i < count; i++) yield subqueue.ranked.push(read.next().value);
+      subqueue.unread.length -= count;
       this.#findHead(subqueue);
     }
   }
 
   /** Returns false if that needs the czxids of the elements in `unread`. */
   #findHead(subqueue: Subqueue): boolean {
-    const { ranked } = subqueue;
-    while (ranked.items.length > 0 && !this.#exists(ranked.items[0].entry)) ranked.pop();
-    if (subqueue.postponed === 0 && subqueue.size > 0) {
-      if (ranked.items.length === 0 && subqueue.unread.length === 0) {
-        const entries = subqueue.later.splice(0).filter(this.#exists);
-        if (entries.length === 1) ranked.push({ entry: entries[0], czxid: ZXID_NONE });
-        else subqueue.unread = entries;
-      }
-      if (subqueue.unread.length > 0) return false;
-      this.promote(ranked.items[0].entry);
+    if (subqueue.head === undefined && subqueue.postponed === 0) {
+      if (!this.#rankEvident(subqueue)) return false;
+      const first = subqueue.ranked.pop();
+      if (first !== undefined) this.promote(first.entry);
     }
     this.#changed.delete(subqueue);
     return true;
   }
 
-  /** An element that is gone comes first until the view has lost it too, because it might have been postponed. */
+  /** Brings the earliest element after the head to the top of `ranked`. Returns false if that needs a request. */
+  #rankEvident(subqueue: Subqueue): boolean {
+    const { ranked } = subqueue;
+    while (ranked.items.length > 0 && !this.#exists(ranked.items[0].entry)) ranked.pop();
+    if (ranked.items.length > 0 || subqueue.unread.length > 0) return subqueue.unread.length === 0;
+    const entries = subqueue.later.splice(0).filter(this.#exists);
+    if (entries.length === 1) ranked.push({ entry: entries[0], czxid: ZXID_NONE });
+    else if (this.#peek === undefined || entries.length > Math.min(PAGE, THRESHOLDS.recipeSliceItems))
+      subqueue.unread = entries;
+    else for (const entry of entries) ranked.push(rankedBy(entry, this.#peek(this.#pathOf(entry))?.stat));
+    return subqueue.unread.length === 0;
+  }
+
+  readonly #pathOf = ({ name }: ElementName): string => childPath(this.#context.parents.entries, name);
+
   async #withCzxids(entries: readonly ElementName[], signal: AbortSignal): Promise<Ranked[]> {
     const context = this.#context;
-    const { peek } = internalsOf(context.session);
+    const peek = this.#peek;
     const size = peek ? THRESHOLDS.recipeSliceItems : PAGE;
     const all: Ranked[] = [];
     for (let from = 0; from < entries.length; from += size) {
       await nextSlice(context);
       const page = entries.slice(from, from + size);
-      const paths = page.map(({ name }) => childPath(context.parents.entries, name));
+      const paths = page.map(this.#pathOf);
       const stats = peek
         ? paths.map((path) => peek(path)?.stat)
         : await Promise.all(paths.map((path) => statOf(context, path, signal)));
-      for (const [i, entry] of page.entries()) all.push({ entry, czxid: stats[i]?.czxid ?? ZXID_NONE });
+      for (const [i, entry] of page.entries()) all.push(rankedBy(entry, stats[i]));
     }
     return all;
   }

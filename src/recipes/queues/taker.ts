@@ -1,4 +1,4 @@
-import type { DataInput, MultiOperation } from '../../api/operations.ts';
+import type { MultiOperation } from '../../api/operations.ts';
 import { Err } from '../../base/model/codes.ts';
 import { isOver, sessionEndedError } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
@@ -6,17 +6,18 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { hasCode, isRefusal } from '../runtime/retry.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
-import { operationsOf, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
+import { operationsOf, type Plan } from '../runtime/writer/plan.ts';
 import type { Round } from '../runtime/writer/round.ts';
 import type { CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { dataAt } from '../runtime/znodes/reads.ts';
 import { Claim } from './claim.ts';
+import { type ClaimTerms, planClaims, type Won } from './claim-plan.ts';
 import type { QueueContext } from './context.ts';
 import { submitInQueue } from './element-writes.ts';
-import { createQueueParent, generationPath } from './generation.ts';
-import { linkAt, ownLink, statOf } from './ids.ts';
-import { type ElementName, tagsOf } from './layout.ts';
+import { createQueueParent } from './generation.ts';
+import { linkAt, ownLink } from './ids.ts';
+import type { ElementName } from './layout.ts';
 import { deleteClaim } from './releases.ts';
 
 /** A claim has lost a race if the element was `taken` by another consumer, or was `gone`. */
@@ -24,54 +25,44 @@ export type ClaimResult = Claim | Loss;
 type Loss = 'taken' | 'gone';
 
 /** The claims with the same key share a transaction. */
-export interface ClaimWrite extends CallTerms {
-  readonly entry: ElementName;
-  readonly label: DataInput;
-  /** A worker's limit of attempts. */
-  readonly attempts: number | undefined;
-}
+export type ClaimWrite = ClaimTerms & CallTerms;
 
 type Call = WriteCall<ClaimWrite>;
 
-/** The answer to a claim that was applied. */
-interface Won {
-  /** Among the claims of its transaction. */
-  readonly position: number;
-  readonly isCounted: boolean;
-  readonly parents: () => Promise<Parents>;
+/** Claims an element for the session. */
+export function claimElement(context: QueueContext, write: ClaimWrite): Promise<ClaimResult> {
+  return receiveClaim(context, write.entry, () => submitInQueue(context, { name: 'claims', plan }, write));
 }
 
-/** Claims an element for the session. */
-export async function claimElement(context: QueueContext, write: ClaimWrite): Promise<ClaimResult> {
+/** Reads the element once `claiming` has claimed it. Leaves no claim behind if either step fails. */
+export async function receiveClaim(
+  context: QueueContext,
+  entry: ElementName,
+  claiming: () => Promise<Won | Loss>,
+): Promise<ClaimResult> {
   const { session, parents } = context;
   let answer: Won | Loss | undefined;
   try {
-    answer = await submitInQueue<ClaimWrite, Won | Loss>(context, { name: 'claims', plan }, write);
-    return typeof answer === 'string' ? answer : await readClaim(context, write.entry, answer);
+    answer = await claiming();
+    return typeof answer === 'string' ? answer : await readClaim(context, entry, answer);
   } catch (error) {
     // Everything claimed in a session that has ended is back in the queue.
     if (isOver(session)) throw sessionEndedError(session);
     if (answer !== undefined || !isRefusal(error))
-      cleanUpInBackground(session, deleteClaim(session, childPath(parents.taken, write.entry.name)));
+      cleanUpInBackground(session, deleteClaim(session, childPath(parents.taken, entry.name)));
     if (!hasCode(error, 'NO_NODE')) throw error;
     return 'gone';
   }
 }
 
 async function plan(context: QueueContext, { calls, signal }: Round<Call>): Promise<Plan<Call>> {
-  const { entries, taken } = context.parents;
-  const { guard, counts } = await planCounts(context, calls, signal);
-  let read: Promise<Parents> | undefined;
-  const parents = (): Promise<Parents> => (read ??= readParents(context));
-  const sections = calls.map((call, position) => {
-    const { entry, label } = call.write;
-    call.answer = { value: { position, isCounted: counts[position] !== undefined, parents } satisfies Won };
-    const operations: MultiOperation[] = [
-      { type: 'create', path: childPath(taken, entry.name), data: label, mode: 'ephemeral' },
-      // An element that was completed in the meantime must not be claimed again.
-      counts[position] ?? { type: 'check', path: childPath(entries, entry.name) },
-    ];
-    return { calls: [call], operations };
+  const { taken } = context.parents;
+  // A call is alone after a refusal, which the count might have caused.
+  const terms = calls.map(({ write, isAlone }) => (isAlone ? { ...write, attempts: undefined } : write));
+  const { guard, claims } = await planClaims(context, terms, signal);
+  const sections = calls.map((call, i) => {
+    call.answer = { value: claims[i].won };
+    return { calls: [call], operations: claims[i].operations };
   });
   const lose = (losers: readonly Call[], err: number | undefined): void => {
     for (const call of losers) call.settle({ value: err === Err.nodeExists ? 'taken' : 'gone' });
@@ -91,59 +82,6 @@ async function plan(context: QueueContext, { calls, signal }: Round<Call>): Prom
       if (lacksParent(error.number, failed)) await createQueueParent(context, taken, signal);
       else lose(calls, error.number);
     },
-  };
-}
-
-/** The operation that counts the attempt of each call, if it has one, and the check on which all depend. */
-interface Counts {
-  readonly guard: readonly MultiOperation[];
-  readonly counts: readonly (MultiOperation | undefined)[];
-}
-
-const NO_COUNTS: Counts = { guard: [], counts: [] };
-
-/** A count writes the data that was read, so it needs the element's generation. The worker counts what this omits. */
-async function planCounts(context: QueueContext, calls: readonly Call[], signal: AbortSignal): Promise<Counts> {
-  const { session, parents } = context;
-  // A call is alone after a refusal, which the count might have caused.
-  const { attempts } = calls[0].write;
-  if (attempts === undefined || calls[0].isAlone) return NO_COUNTS;
-  const { peek } = internalsOf(session);
-  const read = async (paths: readonly string[]): Promise<(ZnodeData | undefined)[]> =>
-    peek ? paths.map(peek) : Promise.all(paths.map((path) => dataAt(session, path, signal).catch(() => undefined)));
-  const [parent] = await read([parents.entries]);
-  if (parent === undefined) return NO_COUNTS;
-  const guard = generationPath(parents, parent.stat.czxid);
-  const paths = calls.map(({ write }) => childPath(parents.entries, write.entry.name));
-  const [generation, ...elements] = await read([guard, ...paths]);
-  if (generation === undefined) return NO_COUNTS;
-  let bytes = 0;
-  const counts = elements.map((element, i): MultiOperation | undefined => {
-    if (element === undefined) return undefined;
-    const { version, cversion, dataLength } = element.stat;
-    // A crash before the handler starts must not cost the last attempt.
-    if (calls[i].write.entry.attempts + version + 1 >= attempts) return undefined;
-    // A claim that never starts would use one more of the few refunds that the element has for shutdowns.
-    if (cversion > 0) return undefined;
-    bytes += dataLength;
-    return bytes > SHARED_BYTES ? undefined : { type: 'setData', path: paths[i], data: element.data, version };
-  });
-  return { guard: [{ type: 'check', path: guard }], counts };
-}
-
-interface Parents {
-  /** Undefined if `entries` is missing. */
-  readonly generation: string | undefined;
-  /** Whether any element has an id. */
-  readonly hasIds: boolean;
-}
-
-async function readParents(context: QueueContext): Promise<Parents> {
-  const { parents } = context;
-  const [entries, tags] = await Promise.all([statOf(context, parents.entries), statOf(context, tagsOf(parents))]);
-  return {
-    generation: entries ? generationPath(parents, entries.czxid) : undefined,
-    hasIds: Boolean(tags?.numChildren),
   };
 }
 

@@ -2,6 +2,8 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
+import { operationsOf } from '../runtime/writer/plan.ts';
+import { planSuccessors } from './claim-plan.ts';
 import type { QueueContext } from './context.ts';
 import type { Completion } from './delivery.ts';
 import { generationChecks } from './element-writes.ts';
@@ -40,6 +42,8 @@ export interface PlannedSteps {
   readonly operations: readonly MultiOperation[];
   /** The error of the transaction if a queue has no room for its puts. */
   readonly full: ZabError | undefined;
+  /** Whether it also claims the next jobs of ordering keys. The next plan does not. */
+  readonly hasSuccessors: boolean;
   /** The deliveries that the transaction completes. */
   readonly fences: readonly Completion[];
   sent(outcome: Promise<unknown>): void;
@@ -82,14 +86,19 @@ export async function planSteps(
       if (result === 'full') full ??= fullError(path, queue.limit);
     }
   }
+  const planning = claims.flatMap(({ context, successor }) => planSuccessors(context, [successor], signal) ?? []);
+  const successors = await Promise.all(planning);
+  const claiming = operationsOf(successors);
   return {
-    operations: [...checks, ...changes],
+    operations: [...checks, ...claiming, ...changes],
     full,
+    hasSuccessors: successors.length > 0,
     fences: completions,
     sent: (outcome) => {
-      for (const completion of completions) completion.sent(outcome);
+      for (const one of [...completions, ...successors]) one.sent(outcome);
     },
     repair: async (error, failed) => {
+      if (claiming.includes(failed)) return undefined;
       const context = contexts.get(failed);
       if (context !== undefined) return repairQueue(context, error, failed, signal);
       for (const claim of claims) if (await claim.repair(error, signal)) return undefined;

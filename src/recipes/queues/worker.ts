@@ -17,10 +17,12 @@ import { overdueSignal } from '../runtime/shutdown.ts';
 import { storedStackOf } from '../runtime/stacks.ts';
 import { warn } from '../runtime/warnings.ts';
 import type { Claim } from './claim.ts';
+import type { Consumer } from './consumer.ts';
 import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure, givenUp } from './failures.ts';
 import { refundAttempt } from './refund-writes.ts';
 import { Shortage } from './shortage.ts';
+import { type Streak, Successor, type SuccessorHost } from './successor.ts';
 import { QUEUE_USAGES } from './usages.ts';
 
 /*
@@ -81,6 +83,7 @@ export interface WorkerHost<T> {
   readonly clock: Clock;
   /** Waits for an element, and claims at most `count`. `attempts` is the worker's limit. */
   claim(count: number, attempts: number, signal: AbortSignal): Promise<Claim[]>;
+  readonly consumer: Pick<Consumer, 'successorOf' | 'receive'>;
   decode(claim: Claim): Decoding<T>;
   failed(error: unknown, claim: Claim, attempt: number): void;
   /** Moves the element to the dead letters, and reports it. */
@@ -103,10 +106,13 @@ export class Worker<T> {
   readonly #timeout: number;
   /** Failed elements that are too large to move. They stay claimed, so that they do not starve the others. */
   readonly #parked = new Set<Claim>();
-  /** The elements whose handler has not returned. The next ones are claimed while the others are being completed. */
-  readonly #busy = new SteadyMap<Claim, true>();
+  /**
+   * The elements whose handler has not returned, and the successors that are being claimed. The next elements are claimed
+   * while the others are being completed.
+   */
+  readonly #busy = new SteadyMap<Claim | Successor, true>();
   /** The busy elements whose handler is about to be called, or was called in this iteration of the event loop. */
-  readonly #starting = new SteadyMap<Claim, true>();
+  readonly #starting = new SteadyMap<Claim | Successor, true>();
   readonly #shortage: Shortage;
   #wake = (): void => {};
   /** The tail of the chain of final attempts that run one at a time. */
@@ -137,7 +143,9 @@ export class Worker<T> {
     const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, shutdown.signal, fatal.signal]);
     // An element that was claimed early starts only when an earlier one has left the worker.
     const slots = new TaskPool(this.#concurrency);
-    const start = (claim: Claim): void => {
+    const start = (claim: Claim, streak?: Streak): void => {
+      const successor = claim.orderingKey === undefined ? undefined : new Successor(successors, claim, streak);
+      claim.successor = successor;
       this.#busy.set(claim, true);
       if (!this.#isSuspect(claim)) this.#starting.set(claim, true);
       slots.add(async () => {
@@ -147,8 +155,10 @@ export class Worker<T> {
           fatal.abort(error);
         }
         this.#vacate(claim);
+        if (successor !== undefined) await successor.end(stop);
       });
     };
+    const successors = this.#successorHost(start, stop);
     try {
       while (!stop.aborted) {
         const free = this.#concurrency - this.#busy.size;
@@ -165,6 +175,21 @@ export class Worker<T> {
     );
     forget();
     fatal.signal.throwIfAborted();
+  }
+
+  #successorHost(start: SuccessorHost['start'], stop: AbortSignal): SuccessorHost {
+    const { consumer } = this.#host;
+    return {
+      start,
+      reserve: (job, holder) => {
+        if (stop.aborted) return undefined;
+        const terms = consumer.successorOf(job, this.#concurrency - this.#busy.size, this.#attempts);
+        if (terms !== undefined) this.#busy.set(holder, true);
+        return terms;
+      },
+      vacate: (holder) => this.#vacate(holder),
+      receive: ({ context }, terms, won) => consumer.receive(context, terms, won),
+    };
   }
 
   async #claim(count: number, stop: AbortSignal): Promise<Claim[]> {
@@ -185,9 +210,9 @@ export class Worker<T> {
     await sleep(clock, Math.max(delay, LEAST_WAIT), stop).catch(() => {});
   }
 
-  #vacate(claim: Claim): void {
-    this.#starting.delete(claim);
-    if (this.#busy.delete(claim)) this.#wake();
+  #vacate(holder: Claim | Successor): void {
+    this.#starting.delete(holder);
+    if (this.#busy.delete(holder)) this.#wake();
   }
 
   /**
@@ -253,6 +278,7 @@ export class Worker<T> {
     try {
       await this.#call(claim, delivery, attempt, refund);
       this.#vacate(claim);
+      if (delivery.isOpen) claim.successor?.choose();
       await delivery.finish();
     } catch (error) {
       delivery.untie();

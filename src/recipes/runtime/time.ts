@@ -91,8 +91,10 @@ export class TimeEstimate {
 
   /** A bound of the time by the last reading. A correct wall clock is used as it is, because it has no latency. */
   bound(side: 'least' | 'most'): number {
-    if (this.#reading === undefined || (this.#isWallRight && this.#isWallSteady)) return this.#clock.wall();
-    return Math.floor(this.#clock.now() + this.#reading[side]);
+    const reading = this.#isWallRight && this.#isWallSteady ? undefined : this.#reading;
+    const time = reading === undefined ? this.#clock.wall() : Math.floor(this.#clock.now() + reading[side]);
+    // Both have dropped a fraction of a millisecond.
+    return side === 'most' ? time + 1 : time;
   }
 
   /** How far {@link now} is ahead of what a write and the evidence after it prove, in ms. */

@@ -16,7 +16,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     why: 'a postponed element is still the first of its key',
     plan: 'recipes',
     file: 'src/recipes/queues/subqueues.ts',
-    find: 'subqueue.postponed === 0 && ',
+    find: ' && subqueue.postponed === 0',
     replace: '',
     seeds: 40,
   },

@@ -225,10 +225,11 @@ export const worker: Rule = (options) =>
 
 /**
  * Workers that fail, time out and lose their sessions start the elements of a key in order. Each client puts to keys of
- * its own without waiting, so that the order of the calls counts. The queue is padded, so that consumers watch it.
+ * its own without waiting, so that the order of the calls counts. With every other seed the queue is padded,
+ * so that all consumers watch it.
  */
 export const orderingKeys: Rule = (options) =>
-  contest((sim) => {
+  contest((sim, eventually) => {
     const signals = new ClearSignals(sim);
     const [acknowledged, begun, latest] = [new Set<string>(), new Set<string>(), new Map<string, number>()];
     let breach: string | undefined;
@@ -242,10 +243,12 @@ export const orderingKeys: Rule = (options) =>
       if (breach !== undefined) throw new Error(`${breach} (${sim.now} ms)`);
       return true;
     });
+    let due: readonly string[] | undefined;
+    eventually('NoKeyIsStuck', () => (due ??= [...acknowledged]).every((value) => begun.has(value)));
     return async (client) => {
       const { source, clock, sleep, chance, label, turn } = client;
       const queue = new Queue(source, PATH, { codec: text, clock, label }).on('failed', () => {});
-      await pad(client).catch(() => {});
+      if (sim.seed % 2 === 0) await pad(client).catch(() => {});
       const put = async (): Promise<void> => {
         const orderingKey = `${label} ${chance.below(2)}`;
         const value = `${orderingKey}#${++count}`;
@@ -261,6 +264,7 @@ export const orderingKeys: Rule = (options) =>
         await sleep(chance.between(0, 60));
         if (chance.chance(0.01)) await source.current?.close();
         if (attempt < 3 && chance.chance(0.3)) throw new Error('failed');
+        if (chance.chance(0.3)) await job.done();
         turn();
       };
       const terms = { concurrency: CONCURRENCY, attempts: 100, timeout: 55, backoff: () => chance.pick([0, 100]) };
