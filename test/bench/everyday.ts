@@ -68,15 +68,17 @@ export const everyday: Row = {
     'Three clients do the same with ioredis and BullMQ, on a Redis primary and two replicas with `appendfsync always` and ' +
     'without TLS. The number is that of the calls in flight in each process. The sides take turns, and a ' +
     'ratio compares turns of the same round. CPU time is per operation, summed over the processes of a side.',
-  run: (settings) => compare(KINDS, settings),
-  turns: async function* ({ folder, quick }) {
+  run: (settings) => compare(selected(KINDS, settings), settings),
+  turns: async function* (settings) {
+    const { folder, quick } = settings;
+    const kinds = selected(KINDS, settings);
     const time = quick ? QUICK : FULL;
     const root = temporaryDirectory('everyday', { parent: folder });
     const sides: Side[] = [];
     try {
       await startFleet(sides, 'fleet', root, false);
-      await warmUpSide(sides[0], KINDS);
-      for (const kind of KINDS) {
+      await warmUpSide(sides[0], kinds);
+      for (const kind of kinds) {
         await measure(sides[0], { ...kind, seconds: time.leadIn });
         for (let turn = 0; turn < time.turns; turn++)
           yield* resultsOf(kind, new Map([[sides[0], [await measure(sides[0], { ...kind, seconds: time.turn })]]]));
@@ -92,8 +94,11 @@ export const ordered: Row = {
   name: 'ordered',
   warmth: WARM,
   how: 'Jobs with random ordering keys, from put to done, on the sides of `everyday`. Redis has the npm package groupmq.',
-  run: (settings) => compare(ORDERED, settings),
+  run: (settings) => compare(selected(ORDERED, settings), settings),
 };
+
+const selected = (kinds: readonly Kind[], { cases }: Settings): readonly Kind[] =>
+  kinds.filter(({ name }) => cases?.test(name) ?? true);
 
 async function compare(kinds: readonly Kind[], { folder, quick, isAlone }: Settings): Promise<Result[]> {
   const time = quick ? QUICK : FULL;
@@ -125,7 +130,8 @@ async function compare(kinds: readonly Kind[], { folder, quick, isAlone }: Setti
 
 const warmUpSide = (side: Side, kinds: readonly Kind[]): Promise<void> =>
   warmUp(async () => {
-    for (const kind of kinds) if (kind.inFlight > 1) await measure(side, { ...kind, seconds: 1 });
+    const busy = kinds.filter(({ inFlight }) => inFlight > 1);
+    for (const kind of busy.length > 0 ? busy : kinds) await measure(side, { ...kind, seconds: 1 });
   });
 
 const threeApplications = (name: string): Application[] =>

@@ -63,7 +63,7 @@ const USAGE = `npm run bench -- [--quick] [--only NAME] [--cases PATTERN] [--zno
 
   --quick          one short run of each, after the same warm-up
   --only NAME      one row: ${ROWS.map((row) => row.name).join(', ')}; may be given more than once
-  --cases PATTERN  a regular expression that selects cases of the row "width", such as "^queue.*network"
+  --cases PATTERN  a regular expression that selects cases of "width", "everyday", "ordered", "zones" and "trips", such as "^queue.*network"
   --znodes NUMBER  tree size of the row "big" (default: 1000000)
   --dir DIR        where the replicas keep their data (default: the temporary directory)
   --against DIR    a checkout of an earlier release after "npm ci && npm run build"; alternates between both builds

@@ -4,6 +4,7 @@ import type { Stat } from '../../base/model/records.ts';
 import { detached } from '../../base/util/detached.ts';
 import type { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
+import { internalsOf } from './internals.ts';
 import { lateSteps, recordCall } from './late-calls.ts';
 import { currentWorks, type Works } from './late-work.ts';
 import { addParents, existingPaths, mismatchOf, multiOfSets, type SetOperation, type SetSteps, setOne } from './set.ts';
@@ -100,6 +101,8 @@ export class SetQueue {
       readMode: (...args) => this.#pass(() => session.readMode(...args)),
       whoAmI: (...args) => this.#pass(() => session.whoAmI(...args)),
       sync: (...args) => this.#pass(() => session.sync(...args)),
+      // A late set is judged by its attempt to replace the znode.
+      hasZnode: late === undefined ? (path) => internalsOf(session).hasZnode?.(path) ?? true : undefined,
     };
     this.#steps = late === undefined ? steps : lateSteps(steps, session, late);
   }

@@ -5,7 +5,7 @@ import { Err, isSequential, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Acl, CreateRequest, Stat } from '../../base/model/records.ts';
 import type { ZnodeMode } from '../../tree/create-mode.ts';
-import { parentOf } from '../../tree/paths.ts';
+import { parentOf, parentsOf } from '../../tree/paths.ts';
 import { badArgument } from './arguments.ts';
 import { copyOfOperation } from './copies.ts';
 import { createRequest } from './operations.ts';
@@ -21,6 +21,8 @@ import { createPath, exists } from './subtrees.ts';
 export interface SetSteps extends Pick<Session, Step> {
   /** Reads the {@link ZnodeMode} of a znode. Rejects with NO_NODE on Apache ZooKeeper. */
   readMode(path: string, options: CallOptions): Promise<ZnodeMode>;
+  /** Whether the replica in this process has a znode. */
+  readonly hasZnode?: ((path: string) => boolean) | undefined;
 }
 
 type Step = 'create' | 'delete' | 'setData' | 'multi' | 'exists' | 'getChildren' | 'getAcl' | 'whoAmI' | 'sync';
@@ -69,6 +71,20 @@ export async function mismatchOf(
   return attributeError(path, set, { ...found, acl, owner }, { session, identities });
 }
 
+/** Creates a znode that the local replica lacks, which saves the requests that would fail. False after any refusal. */
+async function createdAtOnce(steps: SetSteps, set: SetOperation, signal?: AbortSignal): Promise<boolean> {
+  const { path, data = null, mode, ttl, acl } = set;
+  const parents = parentsOf(path).filter((parent) => !steps.hasZnode!(parent));
+  try {
+    if (parents.length === 0) await steps.create(path, data, { mode, ttl, acl, signal });
+    else await steps.multi([...parents.map((parent) => ({ type: 'create', path: parent }) as const), set], { signal });
+    return true;
+  } catch (error) {
+    if (error instanceof ZabError && error.outcome === 'not-done') return false;
+    throw error;
+  }
+}
+
 /** Resolves to the znode's Stat, or to null if it was created. */
 export async function setOne(
   steps: SetSteps,
@@ -77,6 +93,7 @@ export async function setOne(
   signal?: AbortSignal,
 ): Promise<Stat | null> {
   const { path, data = null, mode, ttl, acl } = set;
+  if (steps.hasZnode?.(path) === false && (await createdAtOnce(steps, set, signal))) return null;
   for (;;) {
     try {
       if (namesAttributes(set) && (await mismatchOf(steps, session, set, signal))) {

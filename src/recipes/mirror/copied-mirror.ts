@@ -3,8 +3,10 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { LongInput } from '../../base/model/zxid.ts';
+import { orUndefined } from '../../base/util/exceptions.ts';
 import { connected, isCutOff, isLive, onContact, onState } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import { compareZxid } from '../../client/session/public-zxid.ts';
 import { ReadyCalls } from '../../client/session/ready.ts';
 import { abortable, sleep } from '../../io/async/waits.ts';
 import { withWaitOptions } from '../runtime/call.ts';
@@ -42,8 +44,9 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   #end: ZabError | null = null;
   /** Why it is lost, if it is. */
   #loss: unknown;
-  /** The number of pending `reached` calls. */
-  #awaited = 0;
+  /** The pending `reached` calls for zxids that the session has seen, and for later ones. */
+  readonly #seen = { calls: 0 };
+  readonly #ahead = { calls: 0 };
   #isPolling = false;
 
   constructor(source: Session | KeptSession, path: string, options: TrackerOptions) {
@@ -99,8 +102,12 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
 
   override reached(zxid: LongInput, options?: { signal?: AbortSignal }): Promise<void> {
     const reached = super.reached(zxid, options);
-    const end = (): void => void this.#awaited--;
-    this.#awaited++;
+    const session = this.#session;
+    // The pending reads bring the copy to a zxid that the session has seen. A sync would only delay its next reads.
+    const isSeen = session !== null && orUndefined(() => compareZxid(zxid, session.lastZxid) <= 0);
+    const count = isSeen ? this.#seen : this.#ahead;
+    const end = (): void => void count.calls--;
+    count.calls++;
     reached.then(end, end);
     this.#pollZxid();
     return reached;
@@ -206,17 +213,17 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   }
 
   /**
-   * Polls the server's zxid while `reached` calls are pending. Changes elsewhere in the tree also advance the zxid, and
+   * Polls the server's zxid while `reached` calls are ahead of the session. Changes elsewhere in the tree also advance the zxid, and
    * no watch reports them.
    */
   async #pollZxid(): Promise<void> {
     // Lets calls that need not wait complete first.
     await null;
-    if (this.#awaited > 0 && this.#isCurrent) this.#tracker?.settled();
+    if (this.#seen.calls + this.#ahead.calls > 0 && this.#isCurrent) this.#tracker?.settled();
     await null;
     if (this.#isPolling) return;
     this.#isPolling = true;
-    while (this.#awaited > 0 && this.#end === null) {
+    while (this.#ahead.calls > 0 && this.#end === null) {
       await this.#tracker?.refresh();
       await sleep(this.#options.clock, POLL_INTERVAL, this.#closing.signal).catch(() => {});
     }

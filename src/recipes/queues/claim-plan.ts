@@ -1,7 +1,7 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { SHARED_BYTES } from '../runtime/writer/plan.ts';
+import { operationsOf, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { dataAt } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
@@ -35,13 +35,15 @@ interface PlannedClaims {
   readonly claims: readonly { readonly operations: readonly MultiOperation[]; readonly won: Won }[];
 }
 
+/** `isGuarded` says that the transaction checks the generation anyway. */
 export async function planClaims(
   context: QueueContext,
   terms: readonly ClaimTerms[],
   signal: AbortSignal,
+  isGuarded = false,
 ): Promise<PlannedClaims> {
   const { entries, taken } = context.parents;
-  const { guard, counts } = await planCounts(context, terms, signal);
+  const { guard, counts } = await planCounts(context, terms, signal, isGuarded);
   let read: Promise<Parents> | undefined;
   const parents = (): Promise<Parents> => (read ??= readParents(context));
   const claims = terms.map(({ entry, label }, position) => {
@@ -84,8 +86,8 @@ export function planSuccessors(
   }
   if (taken.length === 0) return undefined;
   const all = taken.map(({ terms }) => terms);
-  return planClaims(context, all, signal).then(({ guard, claims }) => ({
-    operations: [...guard, ...claims.flatMap(({ operations }) => operations)],
+  return planClaims(context, all, signal, true).then(({ claims }) => ({
+    operations: operationsOf(claims),
     sent: (outcome) => {
       for (const [i, { slot }] of taken.entries()) slot.sent(outcome.then(() => claims[i].won));
     },
@@ -101,18 +103,26 @@ interface Counts {
 const NO_COUNTS: Counts = { guard: [], counts: [] };
 
 /** A count writes the data that was read, so it needs the element's generation. The worker counts what this omits. */
-async function planCounts(context: QueueContext, terms: readonly ClaimTerms[], signal: AbortSignal): Promise<Counts> {
+async function planCounts(
+  context: QueueContext,
+  terms: readonly ClaimTerms[],
+  signal: AbortSignal,
+  isGuarded: boolean,
+): Promise<Counts> {
   const { session, parents } = context;
   if (terms[0].attempts === undefined) return NO_COUNTS;
   const { peek } = internalsOf(session);
   const read = async (paths: readonly string[]): Promise<(ZnodeData | undefined)[]> =>
     peek ? paths.map(peek) : Promise.all(paths.map((path) => dataAt(session, path, signal).catch(() => undefined)));
-  const [parent] = await read([parents.entries]);
-  if (parent === undefined) return NO_COUNTS;
-  const guard = generationPath(parents, parent.stat.czxid);
+  const guards: string[] = [];
+  if (!isGuarded) {
+    const [parent] = await read([parents.entries]);
+    if (parent === undefined) return NO_COUNTS;
+    guards.push(generationPath(parents, parent.stat.czxid));
+  }
   const paths = terms.map(({ entry }) => childPath(parents.entries, entry.name));
-  const [generation, ...elements] = await read([guard, ...paths]);
-  if (generation === undefined) return NO_COUNTS;
+  const elements = await read([...guards, ...paths]);
+  if (elements.splice(0, guards.length).includes(undefined)) return NO_COUNTS;
   let bytes = 0;
   const counts = elements.map((element, i): MultiOperation | undefined => {
     if (element === undefined) return undefined;
@@ -125,7 +135,7 @@ async function planCounts(context: QueueContext, terms: readonly ClaimTerms[], s
     bytes += dataLength;
     return bytes > SHARED_BYTES ? undefined : { type: 'setData', path: paths[i], data: element.data, version };
   });
-  return { guard: [{ type: 'check', path: guard }], counts };
+  return { guard: guards.map((path) => ({ type: 'check', path })), counts };
 }
 
 interface Parents {

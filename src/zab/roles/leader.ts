@@ -279,6 +279,8 @@ export class Leader {
       if (!this.#ctx.config.quorum.isQuorum(this.#self | h.bit)) continue;
       this.#leaderAcked.set(serverId, zxid);
       h.forward({ type: Packet.ACK, zxid });
+      if (compareZxid(h.lastRequested, h.leaderAcked) > 0) this.#ctx.out.answer(h.link);
+      h.leaderAcked = zxid;
     }
   }
 
@@ -659,7 +661,10 @@ export class Leader {
     this.#outstanding.push(new Proposal(entry, out.append(entry), from));
     if (request.op === Op.reconfig) this.#proposed(entry);
     const message: QuorumMessage = { type: Packet.PROPOSAL, entry };
-    for (const h of this.#handles.values()) if (h.isParticipant && h.forwarding) h.forward(message);
+    for (const h of this.#handles.values()) {
+      if (h.isParticipant && h.forwarding) h.forward(message);
+      if (h.link === from) h.lastRequested = zxid;
+    }
   }
 
   /** Once a reconfiguration is proposed, everything requires a quorum of both the old and the new voters. */
@@ -754,7 +759,9 @@ export class Leader {
       this.#activate(change.text, designatedLeader);
       if (this.#phase !== 'broadcast') return;
     }
-    for (const h of this.#handles.values()) if (h.isParticipant) h.sendDeferred();
+    // A COMMIT that tells a follower nothing new travels with the next message.
+    for (const h of this.#handles.values())
+      if (h.isParticipant && !h.commitsEarly(history.lastCommitted)) h.sendDeferred();
     this.#confirmation.completeSyncs();
     this.#informs.sendIfDue();
   }

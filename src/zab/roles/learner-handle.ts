@@ -59,6 +59,10 @@ export class LearnerHandle {
   lastZxid: Long = ZXID_NONE;
   /** Highest zxid that it has acknowledged. */
   acked: Long = ZXID_NONE;
+  /** Highest zxid that the leader has acknowledged on this link. */
+  leaderAcked: Long = ZXID_NONE;
+  /** The last proposal of a request from this link. */
+  lastRequested: Long = ZXID_NONE;
   /** Counter in this epoch up to which `acked` has been counted. */
   counted = 0;
   /** While the log is being read for it: the end of its synchronisation, and the part that comes from memory. */
@@ -112,6 +116,11 @@ export class LearnerHandle {
   /** The number of queued messages. */
   get waitingPackets(): number {
     return this.#deferred.length + this.#afterSync.length + this.#heldCommits.length + (this.#backlog?.length ?? 0);
+  }
+
+  /** Whether the follower commits up to `zxid` without a COMMIT, because both disks have acknowledged it. */
+  commitsEarly(zxid: Long): boolean {
+    return compareZxid(zxid, this.leaderAcked) <= 0 && compareZxid(zxid, this.acked) <= 0;
   }
 
   setVote(quorum: QuorumRules): void {

@@ -27,6 +27,16 @@ describe('the leader’s ACK', () => {
     expect(five.effects()).toEqual([]);
   });
 
+  it('spares a follower that has the entry too a packet for the COMMIT', () => {
+    const e = new Ensemble({}, 2).establish();
+    e.leader.learners.get(e.link('a'))!.extension = { cumulativeCommits: true };
+    e.leader.request(request(WRITE), null);
+    e.disk().effects();
+    expect(e.ack('a', z(1, 1)).effects()).toEqual(['commit 1.1']);
+    e.leader.request(request(WRITE), null);
+    expect(e.effects()).toEqual(['append 1.2', 'a <- COMMIT 1.1', 'a <- PROPOSAL 1.2']);
+  });
+
   it('is not sent while a follower waits for a SYNC response', () => {
     const e = new Ensemble({}, 2).establish();
     e.leader.request(request(WRITE), null);
