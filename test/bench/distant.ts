@@ -25,7 +25,7 @@ export const distant: Row = {
       (name) => new RpcChild<FloorHandlers>(name, new URL('floor.ts', import.meta.url)),
     );
     const route: Route = (port) => network.call('open', { port, delay: DELAY });
-    const clusters: Cluster[] = [];
+    let cluster: Cluster | undefined;
     const clients: { what: string; side: Side; port: number }[] = [];
     const addClient = (what: string, ports: readonly number[], leader: number): void =>
       void clients.push({
@@ -35,22 +35,11 @@ export const distant: Row = {
       });
     let rival: Rival | null = null;
     try {
-      for (const earlyCommit of [false, true]) {
-        const ports = await freePorts(3);
-        const cluster = await Cluster.create(folder, 3, [], (id) => ({
-          clientPort: ports[id - 1],
-          clientHost: '127.0.0.1',
-          earlyCommit,
-        }));
-        clusters.push(cluster);
-        await cluster.reroute(route);
-        await cluster.start(...cluster.ids);
-        addClient(
-          earlyCommit ? '  with earlyCommit' : `p50 of ${CONFIG.what}`,
-          ports,
-          ports[(await cluster.leader()) - 1],
-        );
-      }
+      const ports = await freePorts(3);
+      cluster = await Cluster.create(folder, 3, [], (id) => ({ clientPort: ports[id - 1], clientHost: '127.0.0.1' }));
+      await cluster.reroute(route);
+      await cluster.start(...cluster.ids);
+      addClient(`p50 of ${CONFIG.what}`, ports, ports[(await cluster.leader()) - 1]);
       rival = isAlone ? null : await Rival.start(folder, route);
       if (rival !== null) addClient('  Apache ZooKeeper', rival.ports, await rival.leaderPort());
       await Promise.all(clients.map(({ side, port }) => side.open([port], 1)));
@@ -69,7 +58,7 @@ export const distant: Row = {
       ];
     } finally {
       await Promise.all([network.kill(), echo.kill(), probe.kill(), ...clients.map(({ side }) => side.close())]);
-      await Promise.all([rival?.stop(), ...clusters.map((cluster) => cluster.close())]);
+      await Promise.all([rival?.stop(), cluster?.close()]);
     }
   },
 };

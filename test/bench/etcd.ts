@@ -3,6 +3,7 @@ import { freePorts } from '../../examples/support/ports.ts';
 import { RunningChild, runChildSync } from '../support/children.ts';
 import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import { eventually } from '../support/waiting.ts';
+import type { Route } from './cluster.ts';
 
 /** The version of the `etcd` on the PATH; undefined if there is none. */
 export const etcdVersion = (): string | undefined =>
@@ -40,17 +41,20 @@ export class EtcdCluster {
     readonly folder: string,
   ) {}
 
-  static async start(parent: string): Promise<EtcdCluster> {
+  /** The members reach each other through `route`. */
+  static async start(parent: string, route: Route = async (port) => port): Promise<EtcdCluster> {
     const folder = temporaryDirectory('etcd-bench', { parent });
-    const urls = (await freePorts(6)).map((port) => `http://127.0.0.1:${port}`);
-    const peers = urls.slice(3);
+    const ports = await freePorts(6);
+    const urlOf = (port: number): string => `http://127.0.0.1:${port}`;
+    const urls = ports.map(urlOf);
+    const peers = (await Promise.all(ports.slice(3).map((port) => route(port)))).map(urlOf);
     const members = peers.map((peer, i) => {
       const flags = {
         name: `m${i}`,
         'data-dir': join(folder, `m${i}`),
         'listen-client-urls': urls[i],
         'advertise-client-urls': urls[i],
-        'listen-peer-urls': peer,
+        'listen-peer-urls': urls[3 + i],
         'initial-advertise-peer-urls': peer,
         'initial-cluster': peers.map((url, k) => `m${k}=${url}`).join(),
       };

@@ -24,11 +24,15 @@ import { scale } from './scale.ts';
 import { silent } from './silent.ts';
 import { single } from './single.ts';
 import { testEnsemble } from './test-ensemble.ts';
+import { trips } from './trips.ts';
 import { versus } from './versus.ts';
 import { width } from './width/row.ts';
 import { writes } from './writes.ts';
+import { zones } from './zones.ts';
 
 const ROWS: readonly Row[] = [
+  zones,
+  trips,
   everyday,
   ordered,
   writes,

@@ -1,6 +1,7 @@
 import { freePorts } from '../../examples/support/ports.ts';
 import { RunningChild, runChildSync } from '../support/children.ts';
 import { temporaryDirectory } from '../support/directories.ts';
+import type { Route } from './cluster.ts';
 
 /** The version of the `redis-server` on the PATH; undefined if there is none. */
 export const redisVersion = (): string | undefined =>
@@ -14,8 +15,10 @@ export class RedisServers {
     readonly processes: readonly RunningChild[],
   ) {}
 
-  static async start(parent: string): Promise<RedisServers> {
+  /** The replicas reach the primary through `route`. */
+  static async start(parent: string, route: Route = async (port) => port): Promise<RedisServers> {
     const ports = await freePorts(3);
+    const primary = await route(ports[0]);
     const start = async (port: number): Promise<RunningChild> => {
       const settings = {
         bind: '127.0.0.1',
@@ -27,7 +30,7 @@ export class RedisServers {
         'repl-diskless-sync-delay': 0,
       };
       const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, `${value}`]);
-      if (port !== ports[0]) args.push('--replicaof', '127.0.0.1', `${ports[0]}`);
+      if (port !== ports[0]) args.push('--replicaof', '127.0.0.1', `${primary}`);
       return new RunningChild('redis-server', args, { stdio: 'ignore' });
     };
     return new RedisServers(ports[0], await Promise.all(ports.map(start)));
