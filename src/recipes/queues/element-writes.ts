@@ -41,6 +41,8 @@ export function submitInQueue<Write extends CallTerms, Result>(
   kind: {
     readonly name: string;
     plan(context: QueueContext, round: Round<WriteCall<Write>>): ReturnType<Planner<WriteCall<Write>>['plan']>;
+    /** Called once for each writer. */
+    extras?(context: QueueContext): Pick<Planner<WriteCall<Write>>, 'commit'>;
   },
   write: Write,
   signal?: AbortSignal,
@@ -48,18 +50,41 @@ export function submitInQueue<Write extends CallTerms, Result>(
   const { session, parents, clock, fence } = context;
   const path = parents.entries;
   const call = new WriteCall({ isBlind: true, isBackground: true, ...write }, { clock, path }, { signal, fence });
-  return Writer.of<WriteCall<Write>>(session, `${kind.name} ${path}`, () => ({
+  const plannerOf = (): Planner<WriteCall<Write>> => ({
     path,
     clock,
     markers: markersOf(context),
     source: () => session,
     plan: (round) => kind.plan(context, round),
-  })).submit(call);
+    ...kind.extras?.(context),
+  });
+  return Writer.of<WriteCall<Write>>(session, `${kind.name} ${path}`, plannerOf).submit(call);
+}
+
+/**
+ * A completion that has waited for another round also waits for the end of this iteration of the event loop, in which the
+ * successors of that round start. Otherwise the keys of short jobs would form two groups that wait for each other.
+ */
+function inStep({ clock }: QueueContext): Pick<Planner<Call>, 'commit'> {
+  let isFirst = true;
+  return {
+    commit: (round) => {
+      const [lane] = round.lanes;
+      const waits = !isFirst && lane.first?.write.successor !== undefined;
+      isFirst = false;
+      return waits ? new Promise<void>((resolve) => clock.defer(resolve)).then(() => round.commit()) : round.commit();
+    },
+  };
 }
 
 /** Resolves to false if the element is gone. */
 export async function writeElement(context: QueueContext, write: ElementWrite, signal?: AbortSignal): Promise<boolean> {
-  return submitInQueue(context, { name: 'elements', plan }, { isAlone: write.key !== undefined, ...write }, signal);
+  return submitInQueue(
+    context,
+    { name: 'elements', plan, extras: inStep },
+    { isAlone: write.key !== undefined, ...write },
+    signal,
+  );
 }
 
 export const generationChecks = (claims: readonly Holder[]): MultiOperation[] =>

@@ -7,17 +7,38 @@ import type { ClaimTerms, SuccessorSlot, Won } from './claim-plan.ts';
  * its own would then cost a second round trip. So the completion claims it, if the worker has a slot left after one for
  * every available element. Otherwise the successor goes behind those elements, and the keys take turns.
  *
- * A *streak* is the jobs of a key that have reached a worker this way. It is bounded, so that the key returns to the
- * queue, where the worker that has waited longest gets it.
+ * A *streak* is the jobs that reach a worker this way, from the moment when it holds a key. It is bounded, so that the keys
+ * return to the queue, where the worker that has waited longest gets them. All keys of a worker share its streak. Keys
+ * with short jobs therefore move together and keep sharing transactions, while the others move one by one.
  */
 
-/** The most jobs in a streak, and the ms after its start from which it takes no further one. */
+/** The most jobs of one key in a streak, and the ms after its start from which it takes no further one. */
 const MAX_STREAK = { jobs: 32, duration: 1000 };
 
-export interface Streak {
+export class Streak {
+  /** The jobs that belong to it and have not left the worker. */
+  members = 0;
+  #isOver = false;
+
+  /** `since` is by the monotonic clock. */
+  constructor(readonly since: number) {}
+
+  /** Whether a key that the worker has newly claimed joins this streak. */
+  get isOpen(): boolean {
+    return this.members > 0 && !this.#isOver;
+  }
+
+  /** Whether a key may have another job after so many. */
+  continues(jobs: number, now: number): boolean {
+    this.#isOver ||= jobs >= MAX_STREAK.jobs || now - this.since >= MAX_STREAK.duration;
+    return !this.#isOver;
+  }
+}
+
+/** A job's place in a streak. `jobs` counts those of its key, including itself. */
+export interface StreakPlace {
+  readonly streak: Streak;
   readonly jobs: number;
-  /** By the monotonic clock. */
-  readonly since: number;
 }
 
 /** What a successor needs from its worker. */
@@ -28,27 +49,29 @@ export interface SuccessorHost {
   vacate(holder: Successor): void;
   /** Resolves to undefined if the transaction has not claimed the element. Never rejects. */
   receive(job: Claim, terms: ClaimTerms, won: Promise<Won>): Promise<Claim | undefined>;
-  start(claim: Claim, streak: Streak): void;
+  start(claim: Claim, place: StreakPlace): void;
 }
 
 /** The successor of one job, from its choice until it has started. */
 export class Successor implements SuccessorSlot {
   readonly #host: SuccessorHost;
   readonly #job: Claim;
-  readonly #streak: Streak;
+  readonly #place: StreakPlace;
   #state: 'open' | 'chosen' | 'taken' | 'sent' | 'ended' = 'open';
   #terms: ClaimTerms | undefined;
   readonly #claimed = Promise.withResolvers<Claim | undefined>();
   /** Resolves when the successor has started, or there is none. */
   readonly #arrival: Promise<void>;
 
-  constructor(host: SuccessorHost, job: Claim, streak: Streak | undefined) {
+  constructor(host: SuccessorHost, job: Claim, place: StreakPlace) {
     this.#host = host;
     this.#job = job;
-    this.#streak = streak ?? { jobs: 1, since: job.context.clock.now() };
+    this.#place = place;
+    place.streak.members++;
     // The successor starts in the async context of the worker, not in that of a transaction.
     this.#arrival = this.#claimed.promise.then((claim) => {
-      if (claim !== undefined) host.start(claim, { ...this.#streak, jobs: this.#streak.jobs + 1 });
+      if (claim !== undefined) host.start(claim, { streak: place.streak, jobs: place.jobs + 1 });
+      place.streak.members--;
       host.vacate(this);
     });
   }
@@ -56,9 +79,8 @@ export class Successor implements SuccessorSlot {
   choose(): void {
     if (this.#state !== 'open') return;
     this.#state = 'chosen';
-    const { jobs, since } = this.#streak;
-    if (jobs < MAX_STREAK.jobs && this.#job.context.clock.now() - since < MAX_STREAK.duration)
-      this.#terms = this.#host.reserve(this.#job, this);
+    const { streak, jobs } = this.#place;
+    if (streak.continues(jobs, this.#job.context.clock.now())) this.#terms = this.#host.reserve(this.#job, this);
   }
 
   take(): ClaimTerms | undefined {

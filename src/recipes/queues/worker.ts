@@ -22,7 +22,7 @@ import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './d
 import { type Failure, failure, givenUp } from './failures.ts';
 import { refundAttempt } from './refund-writes.ts';
 import { Shortage } from './shortage.ts';
-import { type Streak, Successor, type SuccessorHost } from './successor.ts';
+import { Streak, type StreakPlace, Successor, type SuccessorHost } from './successor.ts';
 import { QUEUE_USAGES } from './usages.ts';
 
 /*
@@ -114,6 +114,7 @@ export class Worker<T> {
   /** The busy elements whose handler is about to be called, or was called in this iteration of the event loop. */
   readonly #starting = new SteadyMap<Claim | Successor, true>();
   readonly #shortage: Shortage;
+  #streak: Streak | undefined;
   #wake = (): void => {};
   /** The tail of the chain of final attempts that run one at a time. */
   #suspects: Promise<unknown> = Promise.resolve();
@@ -143,8 +144,9 @@ export class Worker<T> {
     const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, shutdown.signal, fatal.signal]);
     // An element that was claimed early starts only when an earlier one has left the worker.
     const slots = new TaskPool(this.#concurrency);
-    const start = (claim: Claim, streak?: Streak): void => {
-      const successor = claim.orderingKey === undefined ? undefined : new Successor(successors, claim, streak);
+    const start = (claim: Claim, place?: StreakPlace): void => {
+      const successor =
+        claim.orderingKey === undefined ? undefined : new Successor(successors, claim, place ?? this.#joinStreak());
       claim.successor = successor;
       this.#busy.set(claim, true);
       if (!this.#isSuspect(claim)) this.#starting.set(claim, true);
@@ -175,6 +177,11 @@ export class Worker<T> {
     );
     forget();
     fatal.signal.throwIfAborted();
+  }
+
+  #joinStreak(): StreakPlace {
+    if (!this.#streak?.isOpen) this.#streak = new Streak(this.#host.clock.now());
+    return { streak: this.#streak, jobs: 1 };
   }
 
   #successorHost(start: SuccessorHost['start'], stop: AbortSignal): SuccessorHost {
