@@ -58,7 +58,7 @@ test.each(['map.set', 'a free permit, until held'])('the count of %s over connec
   expect(await count(name, 'connect to a follower')).toBe(COUNTS[name][3]);
 });
 
-thorough(test).each(Object.keys(COUNTS))('the counts of %s in the other places', async (name) => {
+thorough(test.each(Object.keys(COUNTS)))('the counts of %s in the other places', async (name) => {
   const [leader, follower, distant, remote] = COUNTS[name];
   const expected: Partial<Record<Place, string>> = {
     leader,

@@ -36,7 +36,7 @@ export const zones: Row = {
   how:
     `One call at a time, while every connection of every side takes ${DELAY} ms each way. The caller is a follower of a ` +
     "fleet with its defaults and a secret. The peers' clients use the primary or the leader, which is their best case. " +
-    "Redis has `appendfsync always` and waits for one replica, but BullMQ waits for none. The sides take " +
+    'Redis has `appendfsync always` and waits for one replica, but BullMQ waits for none. The sides take ' +
     'turns, and a ratio compares the medians of the same round.',
   run: async (settings) => {
     await using stack = new AsyncDisposableStack();

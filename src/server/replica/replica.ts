@@ -310,7 +310,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
       this.#writeLoop.submitted(this.#peer.kind === 'leading' && this.#inFlight === 1);
       // A learner only forwards the request. That calls no hook, so it need not wait for the end of the turn.
       const forwards = this.#peer.kind === 'following' || this.#peer.kind === 'observing';
-      if (!this.#draining && forwards && this.#unbatchedWrites.areExpected(this.#inFlight)) {
+      if (!this.#draining && forwards && this.#unbatchedWrites.areExpected(this.#concurrency)) {
         this.#send();
         if (this.#out.empty) return taken;
       }
@@ -582,7 +582,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
     if (error !== null) return this.#fail(error);
     if (!this.#enter()) return;
     try {
-      this.#durableSends.durable(seq, this.#unbatchedWrites.areExpected(this.#inFlight));
+      this.#durableSends.durable(seq, this.#unbatchedWrites.areExpected(this.#concurrency));
       this.#peer.persisted(seq);
     } catch (failure) {
       return this.#fail(failure);
@@ -709,6 +709,11 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
     return this.#history.tail.length + this.#out.committed.length;
   }
 
+  /** How many of those overlap. A follower that commits early can send its next request together with its ACK. */
+  get #concurrency(): number {
+    return Math.max(this.#history.tail.length, this.#out.committed.length);
+  }
+
   #persist(): void {
     const ops = this.#out.persist;
     for (let i = 0; i < ops.length; i++) this.#persistence.execute(ops[i]);
@@ -717,7 +722,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
 
   #send(): void {
     const { sendLinks, sendMessages, answered, durableSends } = this.#out;
-    let isUnbatched = this.#unbatchedWrites.areExpected(this.#inFlight);
+    let isUnbatched = this.#unbatchedWrites.areExpected(this.#concurrency);
     if (isUnbatched && sendLinks.length > 0 && this.#out.committed.length > 0) {
       isUnbatched = !this.#writeLoop.isRunning;
       // The drain that sends the next proposal must be scheduled before the links schedule their flush.
@@ -756,7 +761,7 @@ export class Replica implements ReplicaControl, TransportHandler, StreamHost {
   #apply(): void {
     const { committed } = this.#out;
     if (committed.length === 0) return;
-    this.#unbatchedWrites.committed(this.#inFlight);
+    this.#unbatchedWrites.committed(this.#concurrency);
     this.#replicaMetrics.committed(committed.length);
     this.#hooks.batch(() => {
       for (let i = 0; i < committed.length; i++) this.#applyOne(committed[i]);

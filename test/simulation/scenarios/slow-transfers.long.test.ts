@@ -51,6 +51,7 @@ async function expectSlowStart(sim, ...ids) {
   await sim.until(() => ids.every((id) => sim.node(id).serving), 40 * INIT_TIME);
   expect(sim.now - began).toBeGreaterThan(2 * INIT_TIME);
   await create(await sim.openSession(ids[0]), '/after');
+  await sim.run(sim.node(sim.leader).sync());
 }
 
 /** These learners behave like those of Apache ZooKeeper. */

@@ -85,7 +85,8 @@ test.each([2, 3])(
       leaders.add(sim.leader);
     };
     for (const id of [1, 2, 3]) {
-      expect(await writer.gapOf(() => join(id + 3)), `server ${id + 3} joins`).toBeLessThan(3);
+      // A write takes 1.7 ms, and can arrive just as the three syncs begin that store the membership.
+      expect(await writer.gapOf(() => join(id + 3)), `server ${id + 3} joins`).toBeLessThan(3.5);
       expect(await writer.gapOf(() => leave(id)), `server ${id} leaves`).toBeLessThan(10);
     }
     for (const id of [4, 5]) expect(await writer.gapOf(() => leave(id)), `server ${id} leaves`).toBeLessThan(10);

@@ -49,7 +49,7 @@ test('a leader commits a reconfiguration from its log with both quorums, and all
   const session = await rig.node(1).openSession();
   await session.create('/before');
   await session.close();
-  const last = (await rig.roles()).leader.tree.lastZxid;
+  const last = await (await rig.roles()).leader.sync();
   await rig.converge();
   await rig.stopAll();
 

@@ -399,7 +399,7 @@ test('a violated rule ends the simulation, and all waits reject with a Violation
 
 test('a custom rule is checked after every event, until it is removed', async () => {
   const sim = await started(23);
-  const session = await sim.openSession(1);
+  const session = await sim.openSession(sim.leader!);
   const forget = sim.always('NoSecond', () => sim.treeOf(sim.leader!).exists('/second') === undefined);
   await session.create('/first');
   await expect(session.create('/second')).rejects.toMatchObject({ rule: 'NoSecond' });

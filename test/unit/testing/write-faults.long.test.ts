@@ -128,19 +128,24 @@ describe.each(some(['follower'], ['leader', 'client']))('a fault aims at a %s th
   });
 });
 
-test('a follower is hit before its reply only when the leader has committed the write', async () => {
-  const { failure } = await runSeed(1, {
-    fleet: true,
-    faults: [{ at: 0, kind: 'pause', servers: [0], how: 'beforeReply' }],
-    scenario: async (sim) => {
-      const follower = sim.servers.find((id) => id !== sim.leader);
-      sim.spawn(follower, ({ node }) => node.session.create('/a'));
-      await sim.until(() => sim.machine(follower).pausedUntil > 0);
-      expect([sim.leader, follower].map((id) => sim.node(id).tree.exists('/a') !== undefined)).toEqual([true, false]);
-    },
-  });
-  expect(failure).toBeNull();
-});
+test.each([true, false])(
+  'a follower is hit before its reply, and its write is committed (earlyCommit: %s)',
+  async (earlyCommit) => {
+    const { failure } = await runSeed(1, {
+      fleet: true,
+      simulation: { ensemble: { earlyCommit } },
+      faults: [{ at: 0, kind: 'pause', servers: [0], how: 'beforeReply' }],
+      scenario: async (sim) => {
+        const follower = sim.servers.find((id) => id !== sim.leader);
+        sim.spawn(follower, ({ node }) => node.session.create('/a'));
+        await sim.until(() => sim.machine(follower).pausedUntil > 0);
+        if (earlyCommit) await sim.advance(100);
+        expect([sim.leader, follower].map((id) => sim.node(id).tree.exists('/a') !== undefined)).toEqual([true, false]);
+      },
+    });
+    expect(failure).toBeNull();
+  },
+);
 
 test("a fault at a write spares a holder's pause and what follows it, but then happens", async () => {
   const { failure } = await runSeed(1, {

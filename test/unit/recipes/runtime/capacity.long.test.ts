@@ -101,10 +101,13 @@ const WORKLOADS: Record<string, Workload> = {
 };
 
 /** In units of `scale`. */
-const [TIMEOUT, WARM_UP, WINDOW] = [50, 150, IS_THOROUGH ? 150 : 50];
+const [TIMEOUT, WARM_UP] = [50, 150];
+/** With a slow disk, a short window has so few transactions that the result varies threefold between seeds. */
+const windowOf = ({ disk, scale }: Workload): number => (IS_THOROUGH || disk > scale ? 150 : 50);
 
 /** Counts the results in the window after the warm-up. Without a `rate` per unit, each caller waits for its last call. */
-async function measure({ callers, disk, scale, open }: Workload, rate?: number) {
+async function measure(workload: Workload, rate?: number) {
+  const { callers, disk, scale, open } = workload;
   const ensemble = { tickTime: 20_000, leaderTimeout: 0 };
   const options = { latency: [0.3, 0.7], diskLatency: [disk / 2, disk * 1.5] } as const;
   using sim = createSimulation({ seed: 1, simulateGlobals: true, maxEvents: 1e8, ensemble, ...options });
@@ -126,7 +129,7 @@ async function measure({ callers, disk, scale, open }: Workload, rate?: number) 
             (error) => count(error.outcome),
           );
     });
-  await sim.advance((WARM_UP + WINDOW) * scale);
+  await sim.advance((WARM_UP + windowOf(workload)) * scale);
   return counts;
 }
 
@@ -137,7 +140,7 @@ const FURTHER = Object.keys(WORKLOADS).filter((name) => !ALWAYS.includes(name));
 it.each(some(ALWAYS, FURTHER))('%s', async (name) => {
   const workload = WORKLOADS[name];
   const capacity = (await measure(workload)).ok;
-  const counts = await measure(workload, (4 * capacity) / WINDOW);
+  const counts = await measure(workload, (4 * capacity) / windowOf(workload));
   expect(counts.ok / capacity).toBeGreaterThanOrEqual(0.8);
   expect(counts['not-done']).toBeGreaterThan(capacity);
   expect(counts.unknown).toBeLessThan(0.05 * counts['not-done']);

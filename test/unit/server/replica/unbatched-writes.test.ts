@@ -58,8 +58,8 @@ function recording(transport: Transport, sent: Sent): Transport {
 }
 
 /** Starts three servers, and then stops their time so that no PING becomes due and flushes the messages under test. */
-async function startRecorded(sent: Sent) {
-  const rig = new Rig({ voters: 3 });
+async function startRecorded(sent: Sent, earlyCommit = true) {
+  const rig = new Rig({ voters: 3, earlyCommit });
   const now = vi.spyOn(rig.clock, 'now');
   for (const { id } of rig.servers) rig.make(id, { transport: recording(rig.network.transport(), sent) });
   await Promise.all([...rig.nodes.values()].map((node) => node.start()));
@@ -83,8 +83,10 @@ test('messages of an unbatched write are sent immediately, and those of concurre
   await Promise.all(Array.from({ length: 20 }, (_, i) => session.create(`/many${i}`)));
   seen = new Map();
   await Promise.all(Array.from({ length: 20 }, (_, i) => session.create(`/more${i}`)));
-  for (const step of [Packet.REQUEST, Packet.PROPOSAL, Packet.ACK])
+  for (const step of [Packet.REQUEST, Packet.PROPOSAL])
     expect(seen.get(step), `packets of type ${step}`).not.toContain(true);
+  // Only the leader's ACK to the follower whose callers await it does not wait.
+  expect(seen.get(Packet.ACK)?.toSorted()).toEqual([false, false, false, true]);
   await rig.stopAll();
 });
 
@@ -107,9 +109,9 @@ test('among concurrent writes, a COMMIT is sent immediately only to the follower
   await rig.stopAll();
 });
 
-test("the COMMIT of a write at the leader leaves with the proposal of that caller's next write", async () => {
+test("without earlyCommit, the COMMIT of a write at the leader leaves with the proposal of that caller's next write", async () => {
   const seen: [type: number, isUrgent: boolean][] = [];
-  const { rig, leader } = await startRecorded((type, isUrgent) => seen.push([type, isUrgent]));
+  const { rig, leader } = await startRecorded((type, isUrgent) => seen.push([type, isUrgent]), false);
   const session = await leader.openSession();
   for (let i = 0; i < 20; i++) await session.create(`/before${i}`);
   seen.length = 0;
