@@ -124,7 +124,7 @@ export const earlyChanges: Plan = narrow({
       at: at + chance.between(0, 40),
       kind: 'crashAll',
       how: 'power',
-      servers: chance.shuffle(servers).slice(0, chance.between(0, 4)),
+      servers: chance.shuffle(servers).slice(0, chance.between(1, 4)),
       ms: TICK,
     },
   ]),

@@ -90,11 +90,11 @@ test('messages of an unbatched write are sent immediately, and those of concurre
   await rig.stopAll();
 });
 
-test('among concurrent writes, a COMMIT is sent immediately only to the follower whose caller awaits it', async () => {
+test('without earlyCommit, among concurrent writes a COMMIT is sent immediately only to the follower whose caller awaits it', async () => {
   const commits = new Map<QuorumLink, Set<boolean>>();
   const { rig, leader, others } = await startRecorded((type, isUrgent, link) => {
     if (type === Packet.COMMIT) commits.set(link, (commits.get(link) ?? new Set()).add(isUrgent));
-  });
+  }, false);
   const urgenciesOfWritesAt = async (node) => {
     const write = () => Promise.all(Array.from({ length: 20 }, () => node.session.setData('/', 'x')));
     await write();
