@@ -73,7 +73,8 @@ export class LeadershipConfirmation {
     if (isConfirmed) {
       // A node syncs without a session in order to send its news with the answer to a PING.
       if (request.sessionId.isZero()) this.#askForRound();
-      if (handle.extension?.syncPoints === true && !handle.awaitsSync)
+      // An observer of a single voter gets no proposals, so it would not know the sync point.
+      if (handle.isParticipant && handle.extension?.syncPoints === true && !handle.awaitsSync)
         return handle.forward({
           type: Packet.SYNC,
           zxid: this.#nothingProposed(lastProposed) ? ZXID_NONE : lastProposed,

@@ -303,6 +303,17 @@ describe('SYNC of a learner', () => {
     expect(e.effects()).toEqual(['a <- SYNC 1.1']);
   });
 
+  it('has no sync point at an observer, even if the leader is a quorum by itself', () => {
+    const alone = new Ensemble({ voters: [1], observers: [4] }).disk();
+    alone.join('o', 4, ZXID_NONE, 0, true).disk().ack('o');
+    alone.leader.learners.get(alone.link('o'))!.extension = { syncPoints: true };
+    alone.leader.request(request(WRITE), null);
+    alone.effects();
+    alone.leader.request(ofSession, alone.link('o'));
+    expect(alone.effects()).toEqual([]);
+    expect(alone.disk().effects()).toEqual(['o <- INFORM 1.1', 'o <- SYNC 0.0', 'commit 1.1']);
+  });
+
   it('needs a round of PINGs among five voters', () => {
     const five = new Ensemble({ voters: [1, 2, 3, 4, 5] });
     five.info('a', 2).info('b', 3).disk().ackEpoch('a').ackEpoch('b').disk().ack('a').ack('b').effects();
@@ -311,8 +322,14 @@ describe('SYNC of a learner', () => {
     expect(five.pong('a').effects()).toEqual(['a <- PING 1.0', 'b <- PING 1.0']);
     expect(five.pong('b').effects()).toEqual(['a <- SYNC 0.0']);
   });
+});
 
-  it('is answered before what came after it is committed to that learner', () => {
+describe('the SYNC response to a learner', () => {
+  beforeEach(() => {
+    e = new Ensemble().establish();
+  });
+
+  it('is sent before what came after it is committed to that learner', () => {
     e.join('b', 3).ack('b').effects();
     const sync = (cxid: number) =>
       e.leader.message(e.link('a'), { type: Packet.REQUEST, request: request(SYNC, cxid) });
@@ -333,7 +350,7 @@ describe('SYNC of a learner', () => {
     expect(e.effects()).toEqual(['a <- COMMIT 1.4', 'b <- COMMIT 1.4', 'commit 1.4']);
   });
 
-  it('of an observer too; the messages queued after it are counted', () => {
+  it('is that to an observer too; the messages queued after it are counted', () => {
     const o = new Ensemble({ observers: [4] }).establish();
     o.join('o', 4, ZXID_NONE, 0, true).ack('o');
     o.leader.message(o.link('o'), { type: Packet.REQUEST, request: request(SYNC, 7) });

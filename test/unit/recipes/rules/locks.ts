@@ -280,6 +280,7 @@ function watchPermits(sim: Simulator, inLine: string, leased: string): Set<strin
   sim.addProbe({
     applied: (_server, { header, body }, tree) => {
       const paths = ('txns' in body ? body.txns : [body]).map((part) => ({ type: part.type, path: part.path ?? '' }));
+      if (paths.some(({ type }) => type === Op.error)) return;
       if (!paths.some(({ type, path }) => type !== Op.delete && path.startsWith(`${leased}/`))) return;
       const ticket = paths.findLast(({ type, path }) => type === Op.delete && path.startsWith(`${inLine}/`))?.path;
       if (ticket === undefined) return void direct.add(String(header.zxid));
