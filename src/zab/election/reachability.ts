@@ -152,6 +152,11 @@ export class Reachability {
     this.#contactOf(server).isBlocked = isBlocked && this.probes(server) === true;
   }
 
+  /** This server has a leader or a quorum again. By the next election a blocked port might have been repaired. */
+  forgetBlocked(): void {
+    for (const contact of this.#contacts.values()) contact.isBlocked = false;
+  }
+
   isBlocked(server: number): boolean {
     return this.#contacts.get(server)?.isBlocked === true;
   }

@@ -640,6 +640,7 @@ export class Leader {
     if (identity.isCommitting) return;
     const text = this.#configText();
     this.#enter('broadcast');
+    this.#ctx.reachability.forgetBlocked();
     this.#lastProposed = makeZxid(this.#epoch, 0);
     while (history.tail.length > 0) out.commit(history.commitNext());
     out.log('info', `leading epoch ${this.#epoch} from ${formatZxid(history.lastCommitted)}`);

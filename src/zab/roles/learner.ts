@@ -622,6 +622,7 @@ export abstract class Learner {
     if (this.#phase !== 'newLeader' || this.link === null) return this.fail('unexpected UPTODATE');
     if (this.#config !== null) this.ctx.activate(this.#config, null);
     this.#enter('active');
+    this.ctx.reachability.forgetBlocked();
     out.sendDurable(this.link, { type: Packet.ACK, zxid: makeZxid(this.#epoch, 0) });
     this.nextSlice(this.link);
   }

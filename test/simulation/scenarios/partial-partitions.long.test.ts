@@ -57,6 +57,19 @@ test('a server whose quorum port works again can lead, if no other can', async (
   expect(await elected(sim, sim.servers, next, 5000)).toBe(leader);
 });
 
+test('a quorum port that was blocked long ago does not give the lead to one that is blocked now', async () => {
+  const { sim, leader, others } = await ensemble(3);
+  const { quorumPort } = sim.node(leader).members.servers[0];
+  sim.network.block(leader, quorumPort);
+  const next = await elected(sim, sim.servers, leader, 5000);
+  const third = others.find((id) => id !== next);
+  await level(sim, ...sim.servers);
+  sim.heal();
+  sim.network.block(third, quorumPort);
+  sim.crash(next);
+  expect(await elected(sim, [leader, third], leader, 5000)).toBe(leader);
+});
+
 test('the best candidate stands down if it reaches only one other voter', async () => {
   const { sim, leader, others } = await ensemble(5);
   const [a, b, bridge, best] = others;
