@@ -6,6 +6,7 @@ import { portable } from './recipe-state.ts';
 import { expiryPathOf, inImportOrder, roleOf } from './recipe-units.ts';
 import {
   childPath,
+  isMarker,
   isWithin,
   modeOfCopy,
   parentPath,
@@ -20,7 +21,8 @@ import {
 export type StatsOf = (paths: readonly string[]) => Promise<readonly (Stat | null | undefined)[]>;
 
 /** Builds the subtree at `path` from its znodes in any order. */
-export async function subtreeOf(path: string, zxid: Long, stored: StoredZnode[], statsOf: StatsOf): Promise<Subtree> {
+export async function subtreeOf(path: string, zxid: Long, all: StoredZnode[], statsOf: StatsOf): Promise<Subtree> {
+  const stored = all.filter((znode) => znode.path === path || !isMarker(znode));
   const partOf = await recipeAbove(path, stored, statsOf);
   const byArrival = sortedByPath([...portable(stored).values()]).sort((a, b) =>
     compareZxid(a.stat.czxid, b.stat.czxid),

@@ -12,6 +12,7 @@ import {
   ancestorsOf,
   byPath,
   childPath,
+  isMarker,
   parentPath,
   type StoredZnode,
   type Subtree,
@@ -55,7 +56,9 @@ export async function planChanges(subtree: Subtree, target: Ensemble, options: P
     ...inArrivalOrder(changesOf(wanted, units, comparison)),
   ];
   const deleted = new Set(changes.filter(({ type }) => type === 'delete').map(({ path }) => path));
-  const extra = found.filter(({ path }) => deletes && !wanted.has(path) && !deleted.has(path));
+  const extra = found
+    .filter(({ path }) => deletes && !wanted.has(path) && !deleted.has(path))
+    .filter((znode) => !isMarker(znode) || !wanted.has(parentPath(znode.path)));
   const read = async (...paths: (string | undefined)[]): Promise<StoredZnode[]> =>
     (await Promise.all(paths.flatMap((path) => (path === undefined ? [] : target.read(path))))).filter((one) => !!one);
   return {
@@ -154,14 +157,15 @@ function sequenceChanges(
   });
 }
 
-/** Ephemeral znodes are kept, and with them their ancestors. */
+/** Ephemeral znodes are kept, and with them their ancestors. A marker goes with its recipe. */
 function deletions(extra: StoredZnode[]): Change[] {
-  const needed = new Set(extra.flatMap(({ path, mode }) => (mode === 'ephemeral' ? ancestorsOf(path) : [])));
+  const isKept = (znode: Znode): boolean => znode.mode === 'ephemeral' && !isMarker(znode);
+  const needed = new Set(extra.flatMap((znode) => (isKept(znode) ? ancestorsOf(znode.path) : [])));
   return sortedByPath(extra)
     .reverse()
     .flatMap((from): Change[] => {
-      const { path, mode } = from;
+      const { path } = from;
       if (needed.has(path)) return [];
-      return [mode === 'ephemeral' ? { type: 'skip', path, reason: 'ephemeral' } : { type: 'delete', path, from }];
+      return [isKept(from) ? { type: 'skip', path, reason: 'ephemeral' } : { type: 'delete', path, from }];
     });
 }

@@ -1,3 +1,4 @@
+import { MARKER_PREFIX } from '../../base/model/recipe-names.ts';
 import type { Acl, Long, Stat } from '../../index.ts';
 import { inner, outer, parentOf } from '../../tree/paths.ts';
 
@@ -25,6 +26,11 @@ export interface Znode extends Mode {
 export interface StoredZnode extends Znode {
   readonly stat: Stat;
 }
+
+/** Whether a znode is the marker of a session's writes, which has no meaning for anyone else. */
+export const isMarker = ({ path, mode }: Znode): boolean => mode === 'ephemeral' && MARKER.test(path);
+
+const MARKER = new RegExp(`/${MARKER_PREFIX}-?[\\da-f]+-[^/]+$`);
 
 export interface Subtree {
   readonly path: string;

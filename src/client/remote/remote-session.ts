@@ -74,6 +74,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     super({
       state: 'suspended',
       isInProcess: false,
+      isResumed: options.resume !== null,
       clock: options.clock,
       random: options.random,
       defaultAcl: options.defaultAcl,

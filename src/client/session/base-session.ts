@@ -102,6 +102,7 @@ export interface BaseSessionOptions {
   readonly maxRequestBytes: number;
   /** Whether the session reads the result of a procedure directly from the transaction, without a client port. */
   readonly isInProcess: boolean;
+  readonly isResumed: boolean;
   readonly transparentFailover: boolean;
   readonly drain?: Drain;
   readonly contact?: Contact;
@@ -171,6 +172,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       isStopped: options.isStopped,
       hasZnode: options.hasZnode,
       peek: options.peek,
+      isResumed: options.isResumed,
+      readMode: (path) => this.readMode(path, {}),
       processName: options.clock.now === monotonicNow ? hostProcess() : undefined,
       staleness: () => this.staleness(),
       liveZxid: () => this.liveZxid,

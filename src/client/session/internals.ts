@@ -6,6 +6,7 @@ import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
+import type { ZnodeMode } from '../../tree/create-mode.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { Contact } from './contact.ts';
 import type { Drain } from './drain.ts';
@@ -46,6 +47,10 @@ export interface SessionInternals {
   readonly hasZnode?: (path: string) => boolean;
   /** Like {@link hasZnode}, with the znode. Undefined if it is missing, or the session may not read it. */
   readonly peek?: (path: string) => ZnodeData | undefined;
+  /** Rejects with NO_NODE on Apache ZooKeeper. */
+  readMode(path: string): Promise<ZnodeMode>;
+  /** Whether an earlier handle has had the session. */
+  readonly isResumed?: boolean;
   /** A recursive watch with a {@link Feed}. Only a node has it. */
   readonly follow?: (path: string, listener: Watcher, feed: Feed | undefined) => () => void;
   /** Whether its node was stopped. A leader then still answers the calls in flight, but no watch reports them. */

@@ -5,7 +5,7 @@ import { anySignal, until } from '../../io/async/waits.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
 import { recipePath } from '../runtime/options.ts';
-import { readNow } from '../runtime/retry.ts';
+import { readNow, synced } from '../runtime/retry.ts';
 import { DeletedError, ZnodePresence } from '../runtime/watches/presence.ts';
 import { childPath, type OwnZnode, remove } from '../runtime/znodes/own-znode.ts';
 import { Acquirable } from './acquirable.ts';
@@ -98,7 +98,11 @@ export class Semaphore extends Acquirable {
 
   /** Waits in the queue as long as a permit is free. Resolves to undefined when none is. */
   async #takeUnlessFull(session: Session, signal: AbortSignal): Promise<Ticket | undefined> {
-    if (!(await this.#pool.isFree(session, signal))) return undefined;
+    if (!(await this.#pool.isFree(session, signal))) {
+      // This server might not have a release yet that was complete before the call.
+      await synced(session, this.#pool.parent, signal);
+      if (!(await this.#pool.isFree(session, signal))) return undefined;
+    }
     const over = new AbortController();
     const either = anySignal([signal, over.signal]);
     this.#pool.when('full', session, either.signal).then(

@@ -452,7 +452,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Stops updating the map. Its last state remains readable. Pending and later writes reject with ABORTED. */
   async close(): Promise<void> {
     this.#closing.abort(new ZabError('ABORTED', `ABORTED: the map at ${this.path} was closed`, 'not-done', this.path));
-    this.#writer.cancelAll(this.#closing.signal.reason);
+    this.#writer.close(this.#closing.signal.reason);
     this.#sweeper.plan();
     this.#contents.memory.chargeTo(undefined);
     await this.#mirror.close();

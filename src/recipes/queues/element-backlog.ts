@@ -106,7 +106,7 @@ export class ElementBacklog {
 
   /** Returns whether that needs a refresh. */
   #follow(): boolean {
-    return [this.#taken.follow(), this.#entries.follow()].includes(true);
+    return this.#listings.map((listing) => listing.follow()).includes(true);
   }
 
   /**
@@ -114,7 +114,7 @@ export class ElementBacklog {
    * or if at least `slots` other elements are available.
    */
   successorOf(session: Session, head: ElementName, slots: number): ElementName | undefined {
-    if (session !== this.#context.session || !this.#entries.useEvents() || !this.#taken.useEvents()) return undefined;
+    if (session !== this.#context.session || !this.#listings.every((listing) => listing.useEvents())) return undefined;
     this.#wasUsed = true;
     const left = slots - Number(this.#delays.hasDue);
     return this.#subqueues.successorOf(head, (unknown) => this.#free.size + unknown < left);

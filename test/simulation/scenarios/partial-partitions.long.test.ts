@@ -67,7 +67,8 @@ test('a quorum port that was blocked long ago does not give the lead to one that
   sim.heal();
   sim.network.block(third, quorumPort);
   sim.crash(next);
-  expect(await elected(sim, [leader, third], leader, 5000)).toBe(leader);
+  // With equal histories the higher id wins, so the blocked port costs no attempt.
+  expect(await elected(sim, [leader, third], leader, 900)).toBe(leader);
 });
 
 test('the best candidate stands down if it reaches only one other voter', async () => {

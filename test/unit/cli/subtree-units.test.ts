@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { Ensemble } from '../../../src/cli/subtree/ensemble.ts';
 import { OPEN_ACL, READ_ACL } from '../../../src/index.ts';
-import { SharedMap, text } from '../../../src/recipes/index.ts';
+import { Counter, SharedMap, text } from '../../../src/recipes/index.ts';
 import { thorough } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from './in-process.ts';
@@ -16,6 +16,17 @@ const mapAt = (path: string) => SharedMap.open(session, path, { codec: text });
 const hasPassed = (time: number) => eventually('the time has passed', () => Date.now() > time, { interval: 5 });
 const UNCHANGED = 'created 0 znodes, changed 0, deleted 0';
 const PERMANENT = Number.POSITIVE_INFINITY;
+
+it('markers are not exported, and keep no recipe from being deleted', async () => {
+  await new Counter(session, '/marked/old').add();
+  const file = await exported('/marked');
+  await new Counter(session, '/marked/new').add();
+  const { code, stdout, stderr } = await run('import', file, address, '--overwrite', '--delete');
+  expect([code, `${stdout}${stderr}`.includes('ephemeral')]).toEqual([0, false]);
+  expect(node.tree.getChildren('/marked')).toEqual(['old']);
+  expect(node.tree.getChildren('/marked/old')).toHaveLength(1);
+  expect(await new Counter(session, '/marked/new').add()).toBe(1);
+});
 
 describe('the keys of a map', () => {
   it('are not revived by a later import', async () => {

@@ -9,6 +9,7 @@ import { clockOf, onState } from '../../../client/kept/session-state.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { abortable } from '../../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
+import { isMarkerOf } from '../../../tree/budget/names.ts';
 import { retried } from '../retry.ts';
 import { childPath, remove, uniqueId } from '../znodes/own-znode.ts';
 import { createParent } from '../znodes/parents.ts';
@@ -55,6 +56,8 @@ class Pool {
   /** Markers that are free, in use or being created. */
   size = 0;
   creating = 0;
+  /** Whether its recipe was closed, and has not been written since. */
+  isReleased = false;
 
   constructor(parent: string) {
     this.parent = parent;
@@ -116,6 +119,23 @@ export class Markers {
     this.#session = session;
     this.#clock = clockOf(session);
     onState(session, () => this.#planSweep());
+    if (internalsOf(session).isResumed) this.#deleteInherited().catch(() => {});
+  }
+
+  /** An earlier handle of the session has left its kept markers. The request precedes the creation of any other. */
+  async #deleteInherited(): Promise<void> {
+    const session = this.#session;
+    const paths = await session.getEphemerals();
+    await Promise.all(paths.filter((path) => isMarkerOf(path, session.id)).map((path) => remove(session, path)));
+  }
+
+  /** The recipe at this parent was closed, so none of its markers is kept. */
+  release(parent: string): void {
+    const pool = this.#pools.get(parent);
+    if (pool === undefined) return;
+    pool.isReleased = true;
+    this.#needsSweep = true;
+    this.#planSweep();
   }
 
   /** Borrows an existing marker for one transaction. Return it with `giveBack` or `discard`. */
@@ -139,6 +159,7 @@ export class Markers {
     const marker = this.#pools.get(parent)?.free.pop();
     if (marker === undefined) return undefined;
     this.#idle.delete(marker);
+    marker.pool.isReleased = false;
     // A kept marker might have been deleted long ago with its recipe. A write that used it could not survive a lost reply.
     if (!marker.isKept || internalsOf(this.#session).hasZnode?.(marker.path) !== false) return marker;
     this.discard(marker);
@@ -261,10 +282,19 @@ export class Markers {
   #sweep(time: number): void {
     for (const marker of this.#idle) {
       if (marker.idleSince > time) return;
-      if (this.#idle.size > KEPT.perSession || marker.pool.free.length > KEPT.perParent) this.#deleteIdle(marker);
-      else marker.isKept = true;
+      const { free, isReleased } = marker.pool;
+      if (isReleased || this.#idle.size > KEPT.perSession || free.length > KEPT.perParent) this.#deleteIdle(marker);
+      else if (!marker.isKept) void this.#keep(marker);
     }
     this.#needsSweep = false;
+  }
+
+  /** A child would keep a container or a znode with a TTL from ever being deleted. */
+  async #keep(marker: Marker): Promise<void> {
+    marker.isKept = true;
+    const reading = internalsOf(this.#session).readMode?.(marker.pool.parent);
+    const parent = await reading?.catch(() => undefined);
+    if (parent?.mode !== 'persistent' && marker.isKept && this.#idle.has(marker)) this.#deleteIdle(marker);
   }
 
   #deleteIdle(marker: Marker): void {

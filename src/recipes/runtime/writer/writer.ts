@@ -1,3 +1,4 @@
+import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { Chain } from '../../../base/util/chain.ts';
 import { detached } from '../../../base/util/detached.ts';
@@ -7,6 +8,7 @@ import { runtimeOf } from '../runtime.ts';
 import { acceptWrite } from '../shutdown.ts';
 import { CommonLane, type Key, Lane } from './lane.ts';
 import { Latency } from './latency.ts';
+import { Markers } from './markers.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { SHARED_BYTES } from './plan.ts';
 import { type Planner, Round, type RoundHost } from './round.ts';
@@ -59,6 +61,8 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   };
   readonly #idle: (() => void) | undefined;
   #all: PendingWrites | undefined;
+  /** That of the last round. */
+  #session: Session | undefined;
   #pending = 0;
   #bytes = 0;
   #rounds = 0;
@@ -118,7 +122,10 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     this.#checkIdle();
   };
 
-  cancelAll(reason: unknown): void {
+  /** Cancels all calls, and gives up the markers that would be kept for the next. */
+  close(reason: unknown): void {
+    const { markers } = this.planner;
+    if (this.#session && markers) runtimeOf(this.#session).one(Markers).release(markers.parent);
     for (const calls of [...new Set(this.lanes.values()), this.#withdrawn])
       for (const call of calls.items()) call.cancel(reason);
   }
@@ -277,6 +284,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     this.#rounds++;
     if (round.isOptimistic) this.#optimisticRounds++;
     await round.run();
+    this.#session = round.session ?? this.#session;
     this.#rounds--;
     if (round.isOptimistic) this.#optimisticRounds--;
     for (const lane of round.lanes) this.release(lane);

@@ -108,7 +108,7 @@ export class LocalSession extends BaseSession {
   /** The tree's zxid when the session was last connected. */
   #connectedUntil: Long = ZXID_NONE;
 
-  /** The first request gets the cxid after `lastCxid`. */
+  /** The first request gets the cxid after `lastCxid`, which is 0 only for a new session. */
   constructor(
     host: SessionHost,
     id: Long,
@@ -119,6 +119,7 @@ export class LocalSession extends BaseSession {
     super({
       state: 'connected',
       isInProcess: true,
+      isResumed: lastCxid !== 0,
       clock,
       random,
       defaultAcl,

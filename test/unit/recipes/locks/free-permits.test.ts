@@ -103,6 +103,15 @@ it.each([1, 3])('tokens increase in the order of the grants, with a limit of %i'
   expect(tokens.filter((token, i) => i > 0 && token.lte(tokens[i - 1]))).toEqual([]);
 });
 
+it('tryAcquire gets a permit whose release its server has not applied yet', async () => {
+  const [holder, trying] = [await open(), await sim.openSession(sim.leader!)];
+  const hold = await sim.run(new Semaphore(holder, '/s', 1).acquire());
+  await sim.advance(5 * WAY);
+  await sim.run(hold.release());
+  expect(sim.treeOf(sim.leader!).getChildren('/s/leases')).toHaveLength(1);
+  expect(await sim.run(new Semaphore(trying, '/s', 1).tryAcquire())).toBeDefined();
+});
+
 it('calls that keep trying neither starve a waiter nor write while all permits are taken', async () => {
   const [waiting, trying] = [new Semaphore(await open(0), '/s', 1), new Semaphore(await open(1), '/s', 1)];
   const hold = await sim.run(trying.acquire());

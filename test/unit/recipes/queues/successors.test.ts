@@ -86,6 +86,16 @@ it('other keys and more urgent elements keep their turns, also if they arrive du
   expect(await workOff(queue, 1, handle)).toEqual(['a1', 'a2', 'b1', 'a3', 'b2', 'a4', 'a5', 'urgent', 'a6']);
 });
 
+it('an element that is put with a delay during a streak starts when it is due', async () => {
+  const [queue, producer] = [queueOf(await open()), queueOf(await open())];
+  await run(producer.putAll(numbered(10), A));
+  const handle = async ({ value }: Delivery<string>): Promise<void> => {
+    if (value === '1') await producer.put('due', { priority: 0, delay: 120 });
+    await pause(50);
+  };
+  expect((await workOff(queue, 1, handle)).slice(0, 5)).toEqual(['0', '1', '2', '3', 'due']);
+});
+
 it('a worker never runs more jobs than its concurrency, and claims no more', async () => {
   const queue = queueOf(await open());
   for (const key of numbered(4)) await run(queue.putAll(numbered(10), { orderingKey: key }));

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Clock, type MultiOperation, type Session, ZabError } from 'zab-ensemble';
-import { Counter } from 'zab-ensemble/recipes';
+import { Counter, SharedMap, text } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
 import { INTERNALS } from '../../../../src/client/session/internals.ts';
 import { exactlyOnce } from '../../../../src/recipes/runtime/writer/exactly-once.ts';
@@ -82,6 +82,39 @@ describe('a kept marker', () => {
     expect((await marksOf(session)).length).toBeGreaterThan(2);
     await sim.advance(6000);
     expect(await marksOf(session)).toHaveLength(2);
+  });
+
+  it('does not keep a znode with a TTL from expiring', async () => {
+    const session = await sim.openSession(1);
+    await sim.run(session.create('/ttl', '0', { mode: 'persistentTtl', ttl: 60_000 }));
+    await sim.run(new Counter(session, '/ttl', { clock }).add());
+    await sim.until(() => !sim.treeOf(1).has('/ttl'), 200_000);
+  });
+
+  it('goes when its map is closed', async () => {
+    const session = await sim.openSession(1);
+    const map = await sim.run(SharedMap.open(session, '/closed', { codec: text }));
+    await sim.run(map.set('key', 'value'));
+    await sim.advance(6000);
+    expect(await marksOf(session)).toHaveLength(1);
+    await sim.run(map.close());
+    await sim.advance(6000);
+    expect(await marksOf(session)).toEqual([]);
+  });
+
+  it.each(['in process', 'over the network'])('is deleted by the next handle of its session, %s', async (how) => {
+    const open = (resume?: Pick<Session, 'id' | 'password'>) =>
+      how === 'in process' ? sim.openSession(1, { resume }) : sim.run(sim.connect({ resume }));
+    let session = await open();
+    await sim.run(session.create(`/own ${how}`, null, { mode: 'ephemeral' }));
+    for (let handle = 0; handle < 3; handle++) {
+      await sim.run(new Counter(session, '/resumed').add());
+      await sim.advance(6000);
+      expect(await marksOf(session)).toHaveLength(2);
+      const { id, password } = session;
+      await sim.run(session.detach());
+      session = await open({ id, password });
+    }
   });
 
   it('is not used after its recipe was deleted, so that a lost request is still repeated', async () => {
