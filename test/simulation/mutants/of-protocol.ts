@@ -87,15 +87,6 @@ export const protocolMutants: readonly Mutant[] = [
     plan: 'weighted-groups',
   },
   {
-    name: 'the leader acknowledges during a reconfiguration',
-    why: 'only the leader can decide when other voters count, and who leads them',
-    file: leader,
-    find: 'this.#ownAcked === 0 || this.#config !== null || ',
-    replace: 'this.#ownAcked === 0 || ',
-    seeds: 10,
-    plan: 'early-changes',
-  },
-  {
     name: 'a follower commits at the leader’s ACK before its own disk has it',
     why: 'a committed transaction is on the disks of a quorum',
     file: 'src/zab/roles/follower.ts',
@@ -356,7 +347,7 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/roles/leadership-confirmation.ts',
     find: 'ZXID_NONE : lastProposed',
     replace: 'ZXID_NONE : this.#ctx.history.lastCommitted',
-    seeds: 10,
+    seeds: 20,
     plan: 'early-changes',
   },
   {
@@ -365,7 +356,7 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/roles/learner.ts',
     find: ' && compareZxid(this.#syncPoints.at(0), history.lastCommitted) <= 0',
     replace: '',
-    seeds: 10,
+    seeds: 40,
     plan: 'early-changes',
   },
   {

@@ -3,6 +3,15 @@ import type { RecipeMutant } from '../mutant.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
+    name: 'marks: idle ones stay',
+    why: 'a session keeps only two for a recipe',
+    rule: 'shutdown',
+    file: 'src/recipes/runtime/writer/markers.ts',
+    find: 'this.#sweep(this.#clock.now() - IDLE);',
+    replace: '',
+    seeds: 20,
+  },
+  {
     name: 'lease: a connection counts as proof that the session lives',
     why: 'a holder at a follower that is cut off keeps a clear signal beside the next holder',
     rule: 'clearSignals',

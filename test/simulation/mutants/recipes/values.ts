@@ -94,15 +94,6 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 15,
   },
   {
-    name: 'marks: idle ones stay',
-    why: 'a session keeps only two for a recipe',
-    rule: 'asyncUpdates',
-    file: 'src/recipes/runtime/writer/markers.ts',
-    find: 'this.#sweep(this.#clock.now() - IDLE);',
-    replace: '',
-    seeds: 5,
-  },
-  {
     name: 'value: a change that was given up stays in its batch',
     why: 'its caller was told that it is not done',
     rule: 'asyncUpdates',
