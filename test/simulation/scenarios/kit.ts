@@ -37,12 +37,15 @@ export function begin(session: Session, path: string): void {
   session.create(path, path).catch(() => {});
 }
 
-/** Waits until all servers named have the latest that one of them shows, in memory and on disk. */
+/**
+ * Waits until all servers named have the latest that one of them shows, in memory and on disk. The goal moves,
+ * because a follower that is not named may have committed more than they have so far.
+ */
 export async function level(sim: Simulator, ...ids: number[]): Promise<void> {
-  const lastZxid = ids.map((id) => sim.treeOf(id).lastZxid).reduce(maxZxid);
-  const isThere = (id: number): boolean =>
-    sim.treeOf(id).lastZxid.equals(lastZxid) && sim.durable.of(id).equals(lastZxid);
-  await sim.until(() => ids.every(isThere));
+  await sim.until(() => {
+    const lastZxid = ids.map((id) => sim.treeOf(id).lastZxid).reduce(maxZxid);
+    return ids.every((id) => sim.treeOf(id).lastZxid.equals(lastZxid) && sim.durable.of(id).equals(lastZxid));
+  });
 }
 
 const namesIn = (tree: ZnodeTree): string[] =>
