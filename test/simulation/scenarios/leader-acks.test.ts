@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { begin, bring, bringLedBy3, isPacket, names, namesOnDisk, stage } from './kit.ts';
+import { Held } from './seen.ts';
 
 test.each([
   [3, undefined, 1],
@@ -19,6 +20,24 @@ test.each([
     expect(Math.round((sim.now - start) / (2 * way))).toBe(trips);
   },
 );
+
+test('a follower does not commit a change of members before the leader', async () => {
+  const { sim } = stage({ seed: 4, ensemble: { reconfigEnabled: true, skipAcl: true, standaloneEnabled: false } });
+  await bringLedBy3(sim);
+  const session = await sim.openSession(3);
+  await sim.settled();
+  const held = new Held();
+  sim.filterSends((_from, to, message, send) => to !== 3 || !isPacket(message, 'ACK') || held.keep(send));
+  const { lastZxid } = sim.treeOf(3);
+  const changed = session.reconfigure({ remove: [2] });
+  await sim.until(() => sim.servers.every((id) => sim.durable.of(id).gt(lastZxid)));
+  await sim.advance(100);
+  expect(sim.treeOf(1).lastZxid).toEqual(lastZxid);
+  sim.filterSends(null);
+  held.release();
+  await changed;
+  await sim.until(() => sim.node(1).members.servers.length === 2);
+});
 
 test('a follower keeps what it has committed before the leader, though its ACK is lost and another server leads next', async () => {
   const { sim, seen } = stage({ seed: 2, ensemble: { earlyCommit: true } });
