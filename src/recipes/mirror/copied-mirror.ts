@@ -213,8 +213,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   }
 
   /**
-   * Polls the server's zxid while `reached` calls are ahead of the session. Changes elsewhere in the tree also advance the zxid, and
-   * no watch reports them.
+   * Polls the server's zxid while `reached` calls are ahead of the session. Changes elsewhere in the tree also
+   * advance the zxid, and no watch reports them.
    */
   async #pollZxid(): Promise<void> {
     // Lets calls that need not wait complete first.

@@ -13,9 +13,9 @@ import { Learner } from './learner.ts';
  * The ACK is a durable send: it leaves only when the entry is on this server's disk. Otherwise, among three servers,
  * this follower could complete a quorum, lose power, and elect the third server, which never saw the committed write.
  *
- * With `earlyCommit`, which is the default, ACKs also travel the other way. A leader that forms a quorum with this follower alone reports
- * what is on its own disk (`leaderAcked`). The follower applies an entry as soon as both disks have it, without waiting
- * for COMMIT, which saves local clients' writes a round trip to the leader.
+ * With `earlyCommit`, which is the default, ACKs also travel the other way. A leader that forms a quorum with this
+ * follower alone reports what is on its own disk (`leaderAcked`). The follower applies an entry as soon as both disks
+ * have it, without waiting for COMMIT, which saves local clients' writes a round trip to the leader.
  */
 
 export class Follower extends Learner {
