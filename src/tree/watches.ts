@@ -257,13 +257,18 @@ export class WatchTable<W extends object> {
   }
 
   /**
-   * For reports: each path with the watchers whose watches there match the kind. The table can change between two
+   * For reports: each path with the watchers whose watches there match the kind. The tables can change between two
    * steps. The paths are those of the first step, because one that is watched again after each event would keep coming.
    */
-  *entries(kind: WatchKindCode = WatchKind.any): Generator<[path: string, watchers: W[]]> {
-    for (const path of [...this.#byPath.keys()]) {
-      const found = this.#byPath.get(path)?.having(FOUND_BY[kind]) ?? [];
-      if (found.length > 0) yield [path, found];
+  static *entriesOf<W extends object>(
+    tables: readonly WatchTable<W>[],
+    kind: WatchKindCode = WatchKind.any,
+  ): Generator<[path: string, watchers: W[]]> {
+    const pathsOf = (table: WatchTable<W>, i: number): string[] =>
+      [...table.#byPath.keys()].filter((path) => i === 0 || !tables.slice(0, i).some((one) => one.#byPath.has(path)));
+    for (const path of tables.flatMap(pathsOf)) {
+      const found = new Set(tables.flatMap((table) => table.#byPath.get(path)?.having(FOUND_BY[kind]) ?? []));
+      if (found.size > 0) yield [path, [...found]];
     }
   }
 }

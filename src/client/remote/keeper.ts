@@ -35,11 +35,8 @@ export interface KeeperHost {
   connected(connection: ServerConnection): void;
   /** A reply or an event arrived on that connection. An exception thrown here closes the connection. */
   received(header: ReplyHeader, body: JuteReader): void;
-  /**
-   * A reply of `bytes` bytes exceeded the limit, and its body was discarded. An exception thrown here closes the
-   * connection.
-   */
-  dropped(header: ReplyHeader, bytes: number): void;
+  /** Like {@link ConnectionOwner.dropped}. */
+  dropped(header: ReplyHeader, body: JuteReader, bytes: number): void;
   /** The connection reported by `connected` has ended. The keeper looks for another server. */
   lost(connection: ServerConnection, reason: string): void;
   /** TLS verification failed for every server, or every server rejected the client certificate. */
@@ -81,7 +78,7 @@ export class SessionKeeper implements ConnectionOwner {
    */
   assuredTimeout: number;
   readOnly = false;
-  /** The highest zxid seen in a reply. */
+  /** The highest zxid seen in a reply, or at the end of a transaction in a feed. */
   lastZxid: Long = ZXID_NONE;
   readonly #options: ResolvedConnectOptions;
   readonly #host: KeeperHost;
@@ -254,15 +251,16 @@ export class SessionKeeper implements ConnectionOwner {
     }
     if (header.xid !== Xid.ping) this.#host.received(header, body);
     // The zxid of an event is ignored, because more events of its transaction might follow.
-    if (header.xid !== Xid.notification) this.#seen(header.zxid);
+    if (header.xid !== Xid.notification) this.seen(header.zxid);
   }
 
-  dropped(header: ReplyHeader, bytes: number): void {
-    this.#host.dropped(header, bytes);
-    this.#seen(header.zxid);
+  dropped(header: ReplyHeader, body: JuteReader, bytes: number): void {
+    this.#host.dropped(header, body, bytes);
+    if (header.xid !== Xid.notification) this.seen(header.zxid);
   }
 
-  #seen(zxid: Long): void {
+  /** All events up to `zxid` have arrived. */
+  seen(zxid: Long): void {
     if (!zxidEquals(zxid, NO_ZXID)) this.lastZxid = maxZxid(this.lastZxid, zxid);
   }
 

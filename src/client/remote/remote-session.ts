@@ -13,6 +13,7 @@ import {
   readStat,
 } from '../../io/wire/client-replies.ts';
 import { Xid } from '../../io/wire/client-requests.ts';
+import { FeedEvent, readFeedRecord } from '../../io/wire/feed.ts';
 import type { JuteReader } from '../../io/wire/jute.ts';
 import type { Logger } from '../../seams/logger.ts';
 import { MODE_PATH, type ZnodeMode } from '../../tree/create-mode.ts';
@@ -26,6 +27,7 @@ import { INTERNALS } from '../session/internals.ts';
 import { logListenerErrors } from '../session/listeners.ts';
 import { clientAddresses, membersIn } from '../session/members.ts';
 import { readOperations } from '../session/operations.ts';
+import type { FeedListener, SubtreeFeed } from '../session/subtree-feed.ts';
 import { USAGES } from '../session/usages.ts';
 import { WatchOwner } from '../session/watch-owner.ts';
 import { Chroot, type ClientRequest } from './chroot.ts';
@@ -42,6 +44,7 @@ import {
   replyTooLong,
   resultOf,
 } from './remote-calls.ts';
+import { RemoteFeeds } from './remote-feeds.ts';
 import { RemoteWatches, type WatchHost } from './remote-watches.ts';
 import * as replies from './replies.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -60,6 +63,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   readonly #keeper: SessionKeeper;
   readonly #identities: Identities;
   readonly #remoteWatches: RemoteWatches;
+  readonly #feeds = new RemoteFeeds(this);
   readonly #calls = new RemoteCalls();
   /** Called once, when the session is open or has failed to open. */
   #opened: ((error: ZabError | null) => void) | null;
@@ -359,6 +363,10 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.isFinal || this.ending !== null ? this.endError('not-done', path) : null;
   }
 
+  protected override openFeed(path: string, listener: FeedListener): SubtreeFeed {
+    return this.#feeds.open(path, listener);
+  }
+
   sendRequest(record: ClientRequest, done: (answer: Long | Error) => void): void {
     const connection = this.#connection;
     if (connection === null) return;
@@ -486,6 +494,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     this.#connection = connection;
     this.#identities.authenticate(connection);
     this.#remoteWatches.restore();
+    this.#feeds.restore();
     // Only a request shows whether the credentials admit the client. Its reply follows theirs.
     if (connection.isOffered)
       this.sendRequest({ op: Op.whoAmI }, () => this.#connection === connection && this.#becomeConnected());
@@ -493,17 +502,26 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   received(header: ReplyHeader, body: JuteReader): void {
-    if (header.xid === Xid.notification) {
-      const { type, path } = decodeWatcherEvent(body);
-      if (path === CONFIG_PATH && this.#options.followMembers) this.#followMembers();
-      return this.#remoteWatches.event(type, path, header.zxid);
-    }
+    if (header.xid === Xid.notification) return this.#onEvent(header.zxid, body);
     this.#remoteWatches.noEvent();
     if (header.xid === Xid.auth) this.#onAuthReply(header.err);
     else this.#onReply(header, body);
   }
 
-  dropped(header: ReplyHeader, bytes: number): void {
+  #onEvent(zxid: Long, body: JuteReader): void {
+    const { type, path } = decodeWatcherEvent(body);
+    const record = readFeedRecord(body, type, path);
+    if (record !== undefined) return this.#feeds.record(record);
+    if (type === FeedEvent.end) {
+      this.#keeper.seen(zxid);
+      return this.#feeds.ended();
+    }
+    if (path === CONFIG_PATH && this.#options.followMembers) this.#followMembers();
+    this.#remoteWatches.event(type, path, zxid);
+  }
+
+  dropped(header: ReplyHeader, body: JuteReader, bytes: number): void {
+    if (header.xid === Xid.notification && body.int() === FeedEvent.written) return this.#feeds.record(null);
     const call = this.#calls.callFor(header);
     this.#remoteWatches.noEvent();
     // The server has set the watch, but a failed call leaves none.
@@ -562,6 +580,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   lost(connection: ServerConnection, reason: string): void {
     this.#connection = null;
     this.#remoteWatches.lost();
+    this.#feeds.lost();
     this.#identities.lost(connection);
     const isClosing = this.closeCalled.signal.aborted;
     if (isClosing) this.#calls.succeed(CallKind.close);
@@ -596,6 +615,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     this.#connection = null;
     this.ending = null;
     this.#remoteWatches.lost();
+    this.#feeds.lost();
     const isLost = state === 'expired' || (reason.code !== 'SESSION_EXPIRED' && reason !== DETACHED);
     if (isLost) this.watchOwner.lose(this.lastZxid);
     else this.watchOwner.end();

@@ -4,12 +4,7 @@ import { EventType, type EventTypeCode, Op } from '../../base/model/codes.ts';
 import { compareZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { SteadyMap, SteadySet } from '../../base/util/steady-map.ts';
 import { NO_ZXID } from '../../io/wire/client-replies.ts';
-import {
-  type AddWatchRequest,
-  type SetWatchesRequest,
-  type WatchKindRequest,
-  WatchMode,
-} from '../../io/wire/client-requests.ts';
+import { type ReadRequest, WatchMode } from '../../io/wire/client-requests.ts';
 import type { Logger } from '../../seams/logger.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import { WatchKind, type WatchKindCode } from '../../tree/watches.ts';
@@ -28,16 +23,13 @@ import { type PersistentMode, watchRequests } from './watch-lists.ts';
 export interface WatchHost {
   readonly chroot: Chroot;
   readonly logger: Logger;
-  /** The highest zxid seen in a reply. */
+  /** The zxid up to which all events have arrived. */
   readonly lastZxid: Long;
   /**
    * Sends a request if there is a connection. `done` gets the reply's zxid or an error. It is not
    * called when the connection ends before the reply.
    */
-  sendRequest(
-    record: AddWatchRequest | WatchKindRequest | SetWatchesRequest,
-    done: (answer: Long | Error) => void,
-  ): void;
+  sendRequest(record: ReadRequest, done: (answer: Long | Error) => void): void;
   /** The server does not support persistent watches. */
   unsupported(path: string, error: Error): void;
 }

@@ -40,10 +40,10 @@ export interface ConnectionOwner {
   /** A reply or an event arrived. An exception thrown here closes the connection. */
   received(header: ReplyHeader, body: JuteReader): void;
   /**
-   * A reply of `bytes` bytes exceeded the limit, and its body was discarded. An exception thrown here closes the
-   * connection.
+   * A reply or an event of `bytes` bytes exceeded the limit. `body` has only its first int. An exception thrown here
+   * closes the connection.
    */
-  dropped(header: ReplyHeader, bytes: number): void;
+  dropped(header: ReplyHeader, body: JuteReader, bytes: number): void;
   /**
    * Either side has closed the connection. This is the last event and occurs exactly once. `fault` is set if TLS
    * failed.
@@ -70,8 +70,8 @@ export interface ConnectionDependencies {
 export const REQUIRES_SECRET =
   "requires the option secret, a command's secret (--secret-file or ZAB_CLIENT_SECRET), or a login that it verifies (clientSecret)";
 
-/** xid, zxid and error code. */
-const REPLY_HEADER_BYTES = 16;
+/** What is read of a frame over the limit: its xid, zxid and error code, and the type of an event. */
+const HEAD_BYTES = 20;
 
 const isRead = (record: ClientRequest): record is ReadRequest => isReadOp(record.op);
 
@@ -208,8 +208,8 @@ export class ServerConnection implements SocketHandler {
       const isTooLong = length > this.#parts.maxReplyBytes;
       if (length <= 0 || (isTooLong && !this.#accepted))
         return this.end(`invalid frame length ${length}: this is not a ZooKeeper server`);
-      // Of a reply over the limit only the header is read. The rest is dropped as it arrives.
-      const used = isTooLong ? REPLY_HEADER_BYTES : length;
+      // Of a reply over the limit only the head is read. The rest is dropped as it arrives.
+      const used = isTooLong ? HEAD_BYTES : length;
       if (input.length < 4 + used) break;
       const start = input.pos + 4;
       input.skip(4 + length);
@@ -232,7 +232,7 @@ export class ServerConnection implements SocketHandler {
     reader.pos = start;
     reader.end = end;
     try {
-      if (tooLong > 0) this.#owner.dropped(this.#replyHeader(), tooLong);
+      if (tooLong > 0) this.#owner.dropped(this.#replyHeader(), reader, tooLong);
       else if (this.#accepted) this.#owner.received(this.#replyHeader(), reader);
       else if (this.#sasl === null) this.#onConnectResponse(decodeConnectResponse(reader));
       else if (this.#sasl.onResponse(this.#replyHeader(), reader)) this.#accept(this.#response!);

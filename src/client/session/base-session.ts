@@ -64,6 +64,7 @@ import { ReadyCalls } from './ready.ts';
 import { markWrites } from './repeatable.ts';
 import { setOperation, setRequest } from './set.ts';
 import { type CallLimits, SetQueue, type Task } from './set-queue.ts';
+import type { FeedListener, SubtreeFeed } from './subtree-feed.ts';
 import { createPath, deleteTree } from './subtrees.ts';
 import { INSPECT, sessionSummary } from './summary.ts';
 import { SESSION_WRITES, USAGES } from './usages.ts';
@@ -167,6 +168,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       logger: options.logger,
       lease: this.lease,
       catchUps: new Set(),
+      openFeed: (path, listener) => this.openFeed?.(path, listener),
       contact: options.contact,
       account: options.account,
       isStopped: options.isStopped,
@@ -186,6 +188,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       unavailableReason: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),
     };
   }
+
+  protected openFeed?(path: string, listener: FeedListener): SubtreeFeed;
 
   get state(): SessionState {
     return this.currentState;

@@ -11,10 +11,20 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { Contact } from './contact.ts';
 import type { Drain } from './drain.ts';
 import type { LeaseTerms } from './lease-terms.ts';
+import type { FeedListener, SubtreeFeed } from './subtree-feed.ts';
 import type { Feed } from './watches.ts';
 
 /** The key under which a session exposes its non-public state to the recipes. */
 export const INTERNALS: unique symbol = Symbol('zab-ensemble.session-internals');
+
+/** A map for which the grants of its session wait. */
+export interface CatchUp {
+  readonly path: string;
+  /** Whether changes arrive, but it finds no consistent state. */
+  isStalled(): boolean;
+  /** Resolves when it shows all that the session has been told. */
+  wait(signal: AbortSignal): Promise<void>;
+}
 
 export interface SessionInternals {
   /** The clock of the session's timeout, and the default of its recipes. */
@@ -59,8 +69,10 @@ export interface SessionInternals {
   readonly processName?: string;
   /** Undefined for a kept session that has had no session of this library yet. */
   readonly logger?: Logger;
-  /** Each resolves when a map that this session keeps current shows all that the session has been told. */
-  readonly catchUps: Set<(signal: AbortSignal) => Promise<void>>;
+  /** The maps that this session keeps current. */
+  readonly catchUps: Set<CatchUp>;
+  /** Undefined for an in-process session. */
+  openFeed(path: string, listener: FeedListener): SubtreeFeed | undefined;
   /** Admits the requests that `call` makes before it returns up to twice the limits on calls in flight. */
   withReserve<T>(call: () => T): T;
   /**

@@ -9,6 +9,10 @@ export class Timer {
     this.#clock = clock;
   }
 
+  get isSet(): boolean {
+    return this.#handle !== null;
+  }
+
   set(ms: number, fn: () => void): void {
     this.clear();
     this.#handle = this.#clock.setTimer(Math.min(ms, 0x7fffffff), () => {

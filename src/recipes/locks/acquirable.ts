@@ -18,12 +18,12 @@ import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { currentJob } from '../runtime/job.ts';
-import { mapsCaughtUp } from '../runtime/lease.ts';
 import { checkSession } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, type Hold, ZnodeHold } from './hold.ts';
+import { grantWaitsForMaps, mapsCaughtUp, stalledMapOf } from './open-maps.ts';
 import type { Report } from './ticket.ts';
 import { Tie } from './tie.ts';
 
@@ -151,16 +151,25 @@ export abstract class Acquirable<H extends Held = Hold> {
     return use(hold, tie);
   }
 
-  /** Retries if its znode was deleted, and in the next session of a `KeptSession`. */
+  /**
+   * Retries if its znode was deleted, and in the next session of a `KeptSession`. While a map of the session is far
+   * behind, it waits for that map without the lock, which others can use meanwhile.
+   */
   #enter(signal: AbortSignal, isBlocking: boolean, report: Report): Promise<H | undefined> {
     const enter = async (session: Session): Promise<H | undefined> => {
-      for (;;) {
+      for (let areMapsLate = false; ;) {
+        const stalled = stalledMapOf(session);
+        if (areMapsLate || stalled !== undefined) {
+          report(() => `${stalled === undefined ? 'a map' : `the map ${stalled}`} of this session is not current`);
+          await mapsCaughtUp(session, signal);
+        }
         let hold: H | undefined;
         try {
           hold = await this.enter(session, signal, isBlocking, report);
-          const catchingUp = hold && mapsCaughtUp(session, signal);
-          if (catchingUp !== undefined) await catchingUp;
-          return hold;
+          const waiting = hold && grantWaitsForMaps(session, signal);
+          areMapsLate = waiting !== undefined && !(await waiting);
+          if (!areMapsLate) return hold;
+          cleanUpInBackground(session, hold!.release());
         } catch (error) {
           if (hold !== undefined) cleanUpInBackground(session, hold.release());
           if (!(error instanceof DeletedError)) throw error;

@@ -9,13 +9,14 @@ import { refusal } from '../runtime/errors.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { confirming, mapsCaughtUp, mayHold } from '../runtime/lease.ts';
+import { confirming, mayHold } from '../runtime/lease.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { isEnding, isGoneAnyway, retried, sentOnce, synced } from '../runtime/retry.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { statAt } from '../runtime/znodes/reads.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
+import { mapsCaughtUp } from './open-maps.ts';
 import { Tie } from './tie.ts';
 
 const HOLDING: Usage = { call: 'holdZnode', takes: WRITE_OPTIONS };

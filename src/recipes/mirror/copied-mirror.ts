@@ -5,7 +5,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import type { LongInput } from '../../base/model/zxid.ts';
 import { orUndefined } from '../../base/util/exceptions.ts';
 import { connected, isCutOff, isLive, onContact, onState } from '../../client/kept/session-state.ts';
-import { internalsOf } from '../../client/session/internals.ts';
+import { type CatchUp, internalsOf } from '../../client/session/internals.ts';
 import { compareZxid } from '../../client/session/public-zxid.ts';
 import { ReadyCalls } from '../../client/session/ready.ts';
 import { abortable, sleep } from '../../io/async/waits.ts';
@@ -13,12 +13,14 @@ import { withWaitOptions } from '../runtime/call.ts';
 import { refusal } from '../runtime/errors.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { lossOf } from '../runtime/loss.ts';
-import { warnOfUnheard } from '../runtime/warnings.ts';
+import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { statAt } from '../runtime/znodes/reads.ts';
 import { CopyReader } from './copy-reader.ts';
+import { FedTracker } from './fed-tracker.ts';
 import { closed, MirrorView } from './mirror-view.ts';
-import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
+import type { SubtreeTracker, TrackerHost, TrackerOptions } from './subtree-tracker.ts';
 import { TreeCopy } from './tree-copy.ts';
+import { WatchTracker } from './watch-tracker.ts';
 
 /** The polling interval for a zxid that no change of the subtree has delivered, in ms. */
 const POLL_INTERVAL = 100;
@@ -38,6 +40,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   #session: Session | null = null;
   #tracker: SubtreeTracker | null = null;
   #isCurrent = false;
+  #isStalled = false;
   /** The copy has every change that was committed before this time, by the monotonic clock. */
   #completeAt = Number.NEGATIVE_INFINITY;
   /** Why the mirror has stopped. */
@@ -124,6 +127,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     // The zxid of a stopped node can be ahead of its last event.
     if (internalsOf(this.#session!).isStopped?.()) return;
     this.#completeAt = Math.max(this.#completeAt, time);
+    this.#isStalled = false;
     const changes = this.#copy.apply(zxid);
     this.tree.advanced();
     this.#notify(changes);
@@ -132,6 +136,12 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
 
   delayed(): void {
     this.#notify(this.#copy.apply());
+  }
+
+  stalled(cause: string): void {
+    this.#isStalled = true;
+    warn(this.#source, `stalled ${this.path}`, `${this.path}: the mirror or map stands still, because ${cause}`);
+    this.#setCurrent(false);
   }
 
   unreadable(error: ZabError): void {
@@ -156,35 +166,62 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
 
   async #follow(session: Session): Promise<never> {
     const { signal } = this.#closing;
-    const tracker = new SubtreeTracker(session, this.path, this.#copy, this, this.#options);
     this.#session = session;
-    this.#tracker = tracker;
+    const stopTracking = this.#track(session);
     const stopContact = onContact(session, () => {
-      if (!isCutOff(session)) return tracker.settled();
+      if (!isCutOff(session)) return this.#tracker!.settled();
       this.confirm();
       this.#setCurrent(false);
     });
-    const catchUp = async (limit: AbortSignal): Promise<void> => {
-      if (!this.delaysGrants) return;
-      // An event need not have a zxid, so only a reply makes `lastZxid` cover the changes that remain to be read.
-      if (!tracker.isComplete) await statAt(session, this.path, limit).catch(() => {});
-      await this.reached(session.lastZxid, { signal: limit });
+    const catchUp: CatchUp = {
+      path: this.path,
+      isStalled: () => this.delaysGrants && this.#isStalled,
+      wait: async (limit) => {
+        if (!this.delaysGrants) return;
+        // An event need not have a zxid, so only a reply makes `lastZxid` cover the changes that remain to be read.
+        if (!this.#tracker!.isComplete) await statAt(session, this.path, limit).catch(() => {});
+        await this.reached(session.lastZxid, { signal: limit });
+      },
     };
     const { catchUps } = internalsOf(session);
     catchUps?.add(catchUp);
     try {
       for (;;) {
         await connected(session, signal);
-        tracker.resume();
+        this.#tracker!.resume();
         await suspended(session, signal);
         this.#setCurrent(false);
       }
     } finally {
       catchUps?.delete(catchUp);
       stopContact();
-      tracker.stop();
+      stopTracking();
       this.#setCurrent(false);
     }
+  }
+
+  /** Keeps the tracker that suits the server of each connection, until the returned function is called. */
+  #track(session: Session): () => void {
+    const tracking = { session, root: this.path, copy: this.#copy, host: this, options: this.#options };
+    let fed: FedTracker | undefined;
+    const use = (isFed: boolean): SubtreeTracker => {
+      this.#tracker?.stop();
+      fed = isFed ? new FedTracker(tracking, feed!) : undefined;
+      return (this.#tracker = fed ?? new WatchTracker(tracking));
+    };
+    const feed = internalsOf(session).openFeed?.(this.path, {
+      answered: (isOpen, hasGap) => {
+        if (isOpen !== (fed !== undefined)) use(isOpen).resume();
+        else if (hasGap) fed?.reload();
+      },
+      received: (records) => fed?.take(records),
+      overflowed: () => fed?.reload(),
+    });
+    use(feed !== undefined);
+    return () => {
+      feed?.close();
+      this.#tracker!.stop();
+    };
   }
 
   #setCurrent(isCurrent: boolean): void {

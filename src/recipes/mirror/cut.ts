@@ -4,9 +4,17 @@ import type { WatchEvent } from '../../api/watches.ts';
 import { compareZxid, maxZxid } from '../../base/model/zxid.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { hasCode } from '../runtime/retry.ts';
 
 /** The characters of paths in one request, which keeps it below the usual size limit. */
 const MAX_PATH_CHARS = 250_000;
+
+/** How many operations a server accepts in one `multiRead`, as far as its refusals have shown. */
+export interface ReadLimit {
+  operations: number;
+}
+
+type Znodes = Map<string, ZnodeData | null>;
 
 /** An event, with the session's `lastZxid` when it arrived. */
 interface Arrival {
@@ -27,22 +35,35 @@ export interface CutState {
 const isAfter = ({ event, seen }: Arrival, zxid: Long): boolean =>
   event.zxid.isZero() ? compareZxid(seen, zxid) >= 0 : compareZxid(event.zxid, zxid) > 0;
 
+/** Whether a change might have come after the read of its znode or of that znode's parent. */
+function isUnread({ type, path, zxid }: WatchEvent, znodes: Znodes): boolean {
+  if (zxid.isZero()) return true;
+  const [znode, parent] = [znodes.get(path), znodes.get(outer(parentOf(path)))];
+  if (type !== 'dataChanged' && parent && compareZxid(parent.stat.pzxid, zxid) < 0) return true;
+  return znode === null ? type === 'created' : znode !== undefined && compareZxid(znode.stat.mzxid, zxid) < 0;
+}
+
 /**
  * Finds a consistent state of a subtree that never stops changing, where single reads are outdated when they return.
  *
  * One `multiRead` of the outdated znodes fixes a moment. A second one reads the znodes that changed between the first
  * request and that moment. If one of these has changed again, the attempt is repeated with it in the first read, so
  * frequently written znodes end up being read atomically.
+ *
+ * Apache ZooKeeper refuses a `multiRead` of over 1,000 operations since 3.9.7. A refused read is split into requests
+ * that are sent together. They count as one moment unless an event shows that a change has come between them.
  */
 export class Cut {
   readonly #session: Session;
   readonly #root: string;
   /** The znodes of the first read. */
   readonly #first = new Set<string>();
+  readonly #limit: ReadLimit;
   #arrivals: Arrival[] = [];
 
   /** The caller's copy must be up to date apart from the `outdated` paths, and must pass all further events to `add`. */
-  constructor(session: Session, root: string, outdated: Iterable<string>) {
+  constructor(session: Session, root: string, outdated: Iterable<string>, limit: ReadLimit) {
+    this.#limit = limit;
     this.#session = session;
     this.#root = root;
     this.#first.add(root);
@@ -71,11 +92,14 @@ export class Cut {
 
   async #attempt(): Promise<CutState | undefined> {
     let moment = this.#session.lastZxid;
-    const znodes = await this.#read([...this.#first]);
+    // No parent is read before its children, so the Stats cover every deletion that the replies show.
+    const znodes = await this.#read([...this.#first].sort((a, b) => b.length - a.length));
     // No Stat tells when the root was deleted.
     if (znodes.get(this.#root) === null) throw new RangeError('the root does not exist');
     for (const znode of znodes.values())
       if (znode !== null) moment = maxZxid(moment, maxZxid(znode.stat.mzxid, znode.stat.pzxid));
+    const isSplit = this.#first.size > this.#limit.operations;
+    if (isSplit && this.#arrivals.some((one) => !isAfter(one, moment) && isUnread(one.event, znodes))) return undefined;
 
     const second = new Set<string>();
     for (const arrival of this.#arrivals) {
@@ -101,17 +125,27 @@ export class Cut {
     return isOutdated ? undefined : { zxid, znodes, later };
   }
 
-  async #read(paths: readonly string[]): Promise<Map<string, ZnodeData | null>> {
-    const znodes = new Map<string, ZnodeData | null>();
-    if (paths.length === 0) return znodes;
+  async #read(paths: readonly string[]): Promise<Znodes> {
     if (paths.reduce((sum, { length }) => sum + length + 8, 0) > MAX_PATH_CHARS)
-      throw new RangeError('too many znodes are outdated');
+      throw new RangeError(`${paths.length} znodes are outdated, which is too many for one request`);
+    const size = Math.min(paths.length, this.#limit.operations);
+    const parts: (readonly string[])[] = [];
+    for (let at = 0; at < paths.length; at += size) parts.push(paths.slice(at, at + size));
+    try {
+      return new Map((await Promise.all(parts.map((part) => this.#readPart(part)))).flat());
+    } catch (error) {
+      if (!hasCode(error, 'BAD_ARGUMENTS') || size === 1) throw error;
+      this.#limit.operations = Math.ceil(size / 2);
+      return this.#read(paths);
+    }
+  }
+
+  async #readPart(paths: readonly string[]): Promise<[string, ZnodeData | null][]> {
     const results = await this.#session.multiRead(paths.map((path) => ({ type: 'getData', path })));
-    results.forEach((result, i) => {
+    return results.map((result, i) => {
       if (result.type === 'error' && result.error.code !== 'NO_NODE') throw result.error;
-      znodes.set(paths[i], result.type === 'getData' ? result.value : null);
+      return [paths[i], result.type === 'getData' ? result.value : null];
     });
-    return znodes;
   }
 
   #includeArrivals(): void {

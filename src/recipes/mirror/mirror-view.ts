@@ -22,7 +22,7 @@ export type SubtreeReader = Omit<TreeReader, 'getAcl'>;
 export interface MirrorEvents extends RecipeEvents {
   /** A znode changed. The complete new state is already readable. */
   change: [change: MirrorChange];
-  /** The mirror became current, or was disconnected and now serves its last state. */
+  /** The mirror became current, or is disconnected or stands still, and now serves its last state. */
   current: [isCurrent: boolean];
   /**
    * The session is not permitted to read a znode. This replaces the `change` of the znode and its descendants, whose
@@ -42,7 +42,8 @@ export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, A
   readonly path: string;
   /**
    * Whether the mirror is being kept up to date. While this is false, it serves the last state that it read. In a
-   * process with a replica it is false whenever `/readyz` reports that the replica is cut off.
+   * process with a replica it is false whenever `/readyz` reports that the replica is cut off. On a session it is also
+   * false once the mirror has found no whole state for 2 s.
    */
   readonly isCurrent: boolean;
   /**

@@ -41,6 +41,8 @@ export class TreeCopy {
   isLoaded = false;
   /** Znodes that were read since the last `apply`. */
   #draft = new Map<string, Finding>();
+  /** The size of the draft at which the initial load next applies it. Znodes that lack their parent stay in it. */
+  #batchEnd = INITIAL_BATCH;
 
   constructor(root: string) {
     this.#root = inner(root);
@@ -50,6 +52,13 @@ export class TreeCopy {
   has(path: string): boolean {
     const draft = this.#draft.get(inner(path));
     return draft === undefined ? this.tree.has(path) : draft !== null && draft !== 'forbidden';
+  }
+
+  /** A znode as it was last read. */
+  get(path: string): ZnodeData | undefined {
+    const draft = this.#draft.get(inner(path));
+    if (draft === undefined) return this.tree.getData(path);
+    return draft === null || draft === 'forbidden' ? undefined : draft;
   }
 
   /** Names of the children that were known at the last `apply`, including the forbidden ones. */
@@ -64,7 +73,9 @@ export class TreeCopy {
     // A scan finds most znodes unchanged, and `apply` would have to pass them all without yielding.
     if (known !== undefined && isSameLeaf(known, znode.stat)) this.#draft.delete(inner(path));
     else this.#draft.set(inner(path), znode);
-    if (!this.isLoaded && this.#draft.size >= INITIAL_BATCH) this.apply();
+    if (this.isLoaded || this.#draft.size < this.#batchEnd) return;
+    this.apply();
+    this.#batchEnd = INITIAL_BATCH + 2 * this.#draft.size;
   }
 
   /** Records that a znode and its descendants do not exist. */

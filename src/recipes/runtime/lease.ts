@@ -163,17 +163,6 @@ export async function mayHold(session: Session, signal?: AbortSignal): Promise<v
   await confirmed(session, signal);
 }
 
-/**
- * Resolves when the maps that a session keeps current show the writes of a lock's previous holder. It does not wait for
- * one that has been closed. Undefined if there are none.
- */
-export function mapsCaughtUp(session: Session, signal: AbortSignal): Promise<unknown> | undefined {
-  const { catchUps } = internalsOf(session);
-  return catchUps?.size
-    ? until(signal, Promise.allSettled([...catchUps].map((catchUp) => catchUp(signal))))
-    : undefined;
-}
-
 /** Resolves when the session is connected and the leader has recently confirmed it. Rejects like `connected`. */
 export async function confirmed(session: Session, signal?: AbortSignal): Promise<void> {
   const lease = leaseOf(session);

@@ -12,6 +12,7 @@ import {
 } from '../../io/wire/client-connect.ts';
 import { encodeWatcherEvent, NO_ZXID, writeReplyHeader } from '../../io/wire/client-replies.ts';
 import { Xid } from '../../io/wire/client-requests.ts';
+import { type FeedRecord, writeFeedRecord } from '../../io/wire/feed.ts';
 import { FrameInput } from '../../io/wire/frame-input.ts';
 import { JuteReader } from '../../io/wire/jute.ts';
 import { secretIndexOf } from '../../seams/secret-sockets.ts';
@@ -128,6 +129,10 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     const { limiter, allowance, pool } = this.#host;
     if (this.#out.isStalled) return false;
     return limiter.isWaiting(this) || allowance.isWaiting(this) || pool.isHeld(this);
+  }
+
+  get isBehind(): boolean {
+    return this.#out.isBehind;
   }
 
   // ---- the socket ----
@@ -396,11 +401,12 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.#requests.synced(request);
   }
 
-  event(type: number, path: string, zxid: Long | null): void {
+  event(type: number, path: string, zxid: Long | null, record?: FeedRecord): void {
     if (this.#state !== 'open') return;
     const w = this.#out.begin();
     writeReplyHeader(w, Xid.notification, zxid ?? NO_ZXID, Err.ok);
     encodeWatcherEvent(w, type, SYNC_CONNECTED, path);
+    if (record !== undefined) writeFeedRecord(w, record);
     const bytes = this.#out.end();
     this.#host.stats.eventBytes += bytes;
     const excess = this.#out.countEvent(bytes);

@@ -7,7 +7,7 @@ import type { TreeEvents } from '../../client/session/tree-events.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import type { LogLevel } from '../../seams/logger.ts';
 import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
-import { WatchKind } from '../../tree/watches.ts';
+import { WatchKind, type WatchTable } from '../../tree/watches.ts';
 import type { PortAddress, ResolvedOptions, ResolvedPort } from '../options/resolve.ts';
 import type { HolderHost } from '../replica/hooks.ts';
 import type { ReleaseWait } from '../replica/release-wait.ts';
@@ -223,16 +223,16 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     const left = (this.#counts.get(address) ?? 1) - 1;
     if (left === 0) this.#counts.delete(address);
     else this.#counts.set(address, left);
-    const watched = this.reads.watches.pathsOf(client);
-    if (watched !== undefined) this.allowance.run(this.#removeWatches(client, watched));
+    for (const table of this.reads.tables)
+      if (table.pathsOf(client) !== undefined) this.allowance.run(this.#removeWatches(client, table));
     this.sessions.connectionClosed(client);
     this.closures.closed(client, reason, level);
   }
 
   /** When a network fails, all connections close at once, each with thousands of watches. */
-  *#removeWatches(client: Client, paths: Iterable<string>): Generator<void> {
-    for (const path of paths) {
-      this.reads.watches.remove(path, WatchKind.any, client);
+  *#removeWatches(client: Client, table: WatchTable<Client>): Generator<void> {
+    for (const path of table.pathsOf(client) ?? []) {
+      table.remove(path, WatchKind.any, client);
       yield;
     }
     this.turn.scheduleEnd();
@@ -291,7 +291,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
       clientConnections: this.clients.size,
       clientSessions: this.sessions.count,
       clientRequestsUnderWay: this.limiter.requests,
-      clientWatches: this.reads.watches.watchCount,
+      clientWatches: this.reads.watchCount,
     };
   }
 

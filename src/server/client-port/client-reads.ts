@@ -1,18 +1,21 @@
 import type Long from 'long';
 import type { Summary } from '../../base/metrics/instruments.ts';
 import type { ServerMetrics } from '../../base/metrics/server-metrics.ts';
-import { EventType, type EventTypeCode, Op, Perms } from '../../base/model/codes.ts';
+import { Err, EventType, type EventTypeCode, Op, Perms } from '../../base/model/codes.ts';
 import type { Id } from '../../base/model/records.ts';
 import type { Access } from '../../client/session/access.ts';
 import type { TreeEvents, TreeWatcher } from '../../client/session/tree-events.ts';
-import type { ReadRequest, SetWatchesRequest } from '../../io/wire/client-requests.ts';
+import { writeNames } from '../../io/wire/client-replies.ts';
+import type { ReadRequest, SetWatchesRequest, WatchingReadRequest } from '../../io/wire/client-requests.ts';
+import { FEED_PATH } from '../../io/wire/feed.ts';
 import type { JuteWriter } from '../../io/wire/jute.ts';
 import { inner } from '../../tree/paths.ts';
 import { CHILDREN, FIRST_CHILD } from '../../tree/store/znode-table.ts';
-import { WatchTable } from '../../tree/watches.ts';
+import { WatchKind, WatchTable } from '../../tree/watches.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
 import type { Client, ReadService } from './client.ts';
+import { Feeds } from './feeds.ts';
 import { Reads } from './reads.ts';
 
 /** The weight of a read is its bytes, and this much for each name or path, which takes far longer than a copy. */
@@ -22,7 +25,10 @@ const NAME_WEIGHT = 100;
  * Serves client reads from the local tree, and sends clients their watch events (docs/internals/protocol/watches.md).
  */
 export class ClientReads implements ReadService, TreeWatcher {
-  readonly watches = new WatchTable<Client>();
+  readonly feeds: Feeds;
+  /** The tables of the ordinary watches and of the feeds. */
+  readonly tables: readonly WatchTable<Client>[];
+  readonly #watches = new WatchTable<Client>();
   /** The number of events sent. */
   events = 0;
   readonly #control: ReplicaControl;
@@ -37,14 +43,29 @@ export class ClientReads implements ReadService, TreeWatcher {
     this.#control = control;
     this.#access = access;
     this.#tree = tree;
-    this.#reads = new Reads(() => control.tree, access, this.watches, account.share('listings'));
+    this.#reads = new Reads(() => control.tree, access, this.#watches, account.share('listings'));
+    this.feeds = new Feeds(access);
+    this.tables = [this.#watches, this.feeds.table];
     tree.add(this);
   }
 
   answer(client: Client, record: ReadRequest, auth: readonly Id[], w: JuteWriter): number {
-    const err = this.#reads.answer(client, record, auth, w);
+    const isFeed = record.op === Op.getChildren && record.path.startsWith(FEED_PATH);
+    const err = isFeed ? this.#setFeed(client, record, w) : this.#reads.answer(client, record, auth, w);
     this.update();
     return err;
+  }
+
+  #setFeed(client: Client, { path, watch }: WatchingReadRequest, w: JuteWriter): number {
+    const root = path.slice(FEED_PATH.length);
+    if (watch) this.feeds.table.addPersistent(root, client, true);
+    else this.feeds.table.remove(root, WatchKind.any, client);
+    writeNames(w, []);
+    return Err.ok;
+  }
+
+  get watchCount(): number {
+    return this.#watches.watchCount + this.feeds.table.watchCount;
   }
 
   weightOf(client: Client, record: ReadRequest, leastData: number): number {
@@ -75,7 +96,7 @@ export class ClientReads implements ReadService, TreeWatcher {
   }
 
   restoreWatches(client: Client, { since, lists }: SetWatchesRequest): void {
-    this.watches.catchUp(this.#control.tree, since, lists, client, (_, type, path) => {
+    this.#watches.catchUp(this.#control.tree, since, lists, client, (_, type, path) => {
       // Undefined for a deleted znode. It no longer has an ACL, so every client can learn of its deletion.
       if (this.#access.permits(path, Perms.READ, client.auth) !== false) this.#deliver(client, type, path, null);
     });
@@ -96,10 +117,11 @@ export class ClientReads implements ReadService, TreeWatcher {
    */
   readonly onEvent: TreeWatcher['onEvent'] = (type, path, zxid, acl) => {
     let fired = 0;
-    this.watches.trigger(type, path, (client) => {
+    this.#watches.trigger(type, path, (client) => {
       fired++;
       if (this.#access.permitsBy(acl, Perms.READ, client.auth)) this.#deliver(client, type, path, zxid);
     });
+    this.feeds.changed(type, path, acl);
     if (fired > 0) this.#firedBy(type).add(fired);
   };
 
@@ -115,7 +137,7 @@ export class ClientReads implements ReadService, TreeWatcher {
    * middle of a change.
    */
   update(): void {
-    if (this.watches.hasAny !== this.#wasWatching) this.#listen();
+    if (this.#hasAny !== this.#wasWatching) this.#listen();
   }
 
   #deliver(client: Client, type: number, path: string, zxid: Long | null): void {
@@ -123,8 +145,12 @@ export class ClientReads implements ReadService, TreeWatcher {
     client.event(type, path, zxid);
   }
 
+  get #hasAny(): boolean {
+    return this.#watches.hasAny || this.feeds.table.hasAny;
+  }
+
   #listen(): void {
-    this.#wasWatching = this.watches.hasAny;
+    this.#wasWatching = this.#hasAny;
     this.#tree.changed();
   }
 }

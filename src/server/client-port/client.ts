@@ -3,6 +3,7 @@ import type { Id, Request, Txn } from '../../base/model/records.ts';
 import type { Authentication } from '../../client/session/authentication.ts';
 import type { ConnectRequest } from '../../io/wire/client-connect.ts';
 import type { ReadRequest, SetWatchesRequest } from '../../io/wire/client-requests.ts';
+import type { FeedRecord } from '../../io/wire/feed.ts';
 import type { JuteReader, JuteWriter } from '../../io/wire/jute.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { TxnResult } from '../../tree/tree.ts';
@@ -52,6 +53,8 @@ export interface Client {
   readonly isStranger: boolean;
   /** Whether the server has stopped reading from the client for a reason of its own, so that silence says nothing. */
   readonly isHeld: boolean;
+  /** Whether events pile up for this client, or for all of them. */
+  readonly isBehind: boolean;
   /** Whether the client has sent anything since the last call. */
   takeActivity(): boolean;
   /** Completes the handshake: the session belongs to this connection. */
@@ -74,8 +77,8 @@ export interface Client {
   applied(txn: Txn, result: TxnResult): boolean;
   /** The leader has confirmed a sync. */
   synced(request: Request): void;
-  /** Sends an event. `zxid` is that of the change, and null if the watch missed it. */
-  event(type: number, path: string, zxid: Long | null): void;
+  /** Sends an event. `zxid` is that of the change, and null if the watch missed it. That of a feed has a `record`. */
+  event(type: number, path: string, zxid: Long | null, record?: FeedRecord): void;
   /** Sends the response to a four-letter word, and closes the connection. */
   respondWithText(bytes: Uint8Array): void;
   /** Closes the connection immediately. `reason` is for the log, and is empty if the client disconnected. */

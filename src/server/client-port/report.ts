@@ -11,7 +11,7 @@ import { ExactSnapshot } from '../../tree/exact-snapshot.ts';
 import { footprintOf } from '../../tree/footprint.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { WatchKind, type WatchTable } from '../../tree/watches.ts';
+import { WatchKind, WatchTable } from '../../tree/watches.ts';
 import type { ResolvedOptions, ResolvedPort } from '../options/resolve.ts';
 import type { LearnerReport, ReplicaControl, WrittenSnapshot } from '../replica/hooks.ts';
 import type { Sizes } from '../replica/size-range.ts';
@@ -38,7 +38,7 @@ export interface ReportedPort {
   readonly secureClientPort: number | undefined;
   readonly clients: ReadonlySet<ClientConnection>;
   readonly sessions: { readonly readOnly: boolean; readonly lastZxid: Long; readonly servingSince: number };
-  readonly reads: { readonly watches: WatchTable<Client> };
+  readonly reads: { readonly tables: readonly WatchTable<Client>[]; readonly watchCount: number };
   readonly limiter: { readonly requests: number };
   readonly allowance: TurnAllowance;
   readonly stats: PortStats;
@@ -228,7 +228,8 @@ export class PortReport implements PortView {
 
   /** The watches of a closed connection can take some turns to be removed. */
   *watches(): Generator<WatchedPath> {
-    for (const [path, watchers] of this.#port.reads.watches.entries(WatchKind.data)) {
+    const { tables } = this.#port.reads;
+    for (const [path, watchers] of WatchTable.entriesOf(tables, WatchKind.data)) {
       const sessions = watchers.filter(({ state }) => state !== 'closed').map(({ sessionId }) => sessionId);
       if (sessions.length > 0) yield [path, sessions];
     }
@@ -299,7 +300,7 @@ export class PortReport implements PortView {
     for (const slots of tree.owners.sets()) ephemerals += slots.size;
     yield gauge('znode_count', this.nodeCount);
     yield gauge('ephemerals_count', ephemerals);
-    yield gauge('watch_count', this.#port.reads.watches.watchCount);
+    yield gauge('watch_count', this.#port.reads.watchCount);
     yield gauge('approximate_data_size', tree.table.bytes + 1);
     const memoryBudget = this.#control.budget?.bytes ?? Number.POSITIVE_INFINITY;
     if (Number.isFinite(memoryBudget)) {

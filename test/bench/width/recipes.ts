@@ -127,6 +127,25 @@ const MIRRORS: Case[] = [
       session.create(`${path}/new-${turn}`).then(() => mirror.reached(session.lastZxid)),
     );
   }),
+  timed('mirror follows n new znodes that are written four times, each', BOTH, 300, async (stage, n) => {
+    await fill(stage, 0);
+    const [{ session, path }, mirror] = [stage, stage.own(mirrorTree(stage.source, stage.path))];
+    await mirror.ready();
+    return stage.once(n, async () => {
+      await all(n, async (i) => {
+        await session.create(`${path}/new-${i}`);
+        for (const data of ['a', 'b', 'c']) await session.setData(`${path}/new-${i}`, data);
+      });
+      await mirror.reached(session.lastZxid);
+    });
+  }),
+  timed('a write that the mirrors of n sessions show, each', ['network'], 20, async (stage, n) => {
+    await fill(stage, 0);
+    const [{ session, path }, changes] = [stage, new Arrivals()];
+    const mirrors = (await stage.sessions(n)).map((other) => stage.own(mirrorTree(other, path)));
+    await all(n, (i) => mirrors[i].on('change', changes.arrive).ready());
+    return stage.repeat(n, () => changes.after(n, () => session.setData(path, 'x')));
+  }),
 ];
 
 const KEPT = timed('keepSession, n calls wait for a session, each', BOTH, 4000, (stage, n) => {

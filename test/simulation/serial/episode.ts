@@ -12,6 +12,7 @@ import { describeCall, excerptOf, HistoryViolation } from './excerpt.ts';
 import type { Faults } from './faults.ts';
 import type { Call } from './history.ts';
 import { LATE } from './lifetime.ts';
+import { startLoad } from './load.ts';
 import { type ActionName, drawMix } from './mix.ts';
 import { Recorder } from './recorder.ts';
 import { findDeadEnd } from './search.ts';
@@ -82,6 +83,7 @@ export async function runEpisode(
   await Promise.all(callers.map((caller) => caller.open()));
   const far = chosen.findLast(({ id }) => id !== sim.leader)!;
   if (stage.mix.lag !== 'none') faults.distance(far.id, stage.mix.lag === 'sending');
+  const stopLoad = startLoad(sim, instances, stage, faults);
   const work = stage.mix.hasVolleys
     ? actInVolleys(sim, callers, stage, () => ACTIONS[chance.pick(stage.mix.actions)])
     : act(callers, stage);
@@ -92,6 +94,7 @@ export async function runEpisode(
   await stage.endings.over();
   if (stage.mix.traits.ttl && chance.chance(0.2)) await sim.advance(LATE + 500);
   await readAll(callers);
+  stopLoad();
   await Promise.all(callers.flatMap((caller) => [...caller.maps, caller.counts].map((map) => map.close())));
   sim.clock.clearTimer(timer);
 

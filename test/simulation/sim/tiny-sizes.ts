@@ -34,6 +34,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   fileReadBytes: [300, 2000],
   steadyMapKeys: [0],
   portBatchFlushes: [0, 2],
+  portSmallDataBytes: [0, 8],
   checksumViewBytes: [0, 64],
   lastCounter: [5, 40, 150],
   commitLogBytes: [1, 1000],

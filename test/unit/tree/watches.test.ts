@@ -120,7 +120,7 @@ describe('checks and removals', () => {
     table.addChild('/a', two);
     const counts = () => [
       table.watchCount,
-      [...table.entries()].length,
+      [...WatchTable.entriesOf([table])].length,
       [one, two].filter((w) => table.pathsOf(w)).length,
     ];
     expect(counts()).toEqual([7, 3, 2]);
@@ -128,13 +128,13 @@ describe('checks and removals', () => {
     table.removeAll(one);
     expect(counts()).toEqual([1, 1, 1]);
     expect(fired(nodeCreated, '/b/x')).toEqual([]);
-    expect([...table.entries()]).toEqual([['/a', [two]]]);
+    expect([...WatchTable.entriesOf([table])]).toEqual([['/a', [two]]]);
     table.removeAll(two);
     expect(table.hasAny).toBe(false);
     table.addChild('/a', two);
     table.addPersistent('/a', one, false);
     table.addData('/b', one);
-    expect([...table.entries(2)]).toEqual([
+    expect([...WatchTable.entriesOf([table], 2)]).toEqual([
       ['/a', [one]],
       ['/b', [one]],
     ]);

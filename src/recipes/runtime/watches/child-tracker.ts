@@ -124,10 +124,16 @@ export abstract class ChildTracker {
   protected changed({ type, path }: WatchEvent): void {
     const [parent, name] = split(path);
     if (!this.covers(name, parent)) return;
+    this.noteExistence(path, type !== 'deleted');
+    if (type !== 'deleted') this.present(name, parent, false);
+  }
+
+  /** An event has told whether a znode exists, which overrides the replies in flight. */
+  protected noteExistence(path: string, exists: boolean): void {
+    const [parent, name] = split(path);
     const listing = this.#pending.get(parent);
-    if (listing !== undefined && this.isWatched) (listing.meanwhile ??= new Map()).set(name, type !== 'deleted');
-    if (type === 'deleted') this.#drop(path);
-    else this.present(name, parent, false);
+    if (listing !== undefined && this.isWatched) (listing.meanwhile ??= new Map()).set(name, exists);
+    if (!exists) this.#drop(path);
   }
 
   protected scan(): void {

@@ -2,6 +2,7 @@ import type * as rules from '../../../unit/recipes/rules/mirror.ts';
 import type { RecipeMutant } from '../mutant.ts';
 
 const tracker = 'src/recipes/runtime/watches/child-tracker.ts';
+const fed = 'src/recipes/mirror/fed-tracker.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
@@ -20,7 +21,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: tracker,
     find: "if (event.type === 'overflow') this.scan();",
     replace: "if (event.type === 'overflow') return;",
-    seeds: 10,
+    seeds: 80,
   },
   {
     name: 'mirror: changes are shown before all of their moment has been read',
@@ -39,5 +40,41 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     find: 'if (!exists(name)) this.#drop(childPath(parent, name));',
     replace: 'void name;',
     seeds: 10,
+  },
+  {
+    name: 'mirror: the gap in a feed is ignored',
+    why: 'a new connection does not repeat the transactions in between',
+    rule: 'mirror',
+    file: 'src/recipes/mirror/copied-mirror.ts',
+    find: 'else if (hasGap) fed?.reload();',
+    replace: '',
+    seeds: 20,
+  },
+  {
+    name: 'mirror: a reply replaces a newer record',
+    why: 'the reply can be handled after a record that has arrived later',
+    rule: 'mirror',
+    file: fed,
+    find: 'stat === undefined || !isNewer(stat, znode.stat)',
+    replace: 'true',
+    seeds: 20,
+  },
+  {
+    name: 'mirror: data that a feed has left out is not read',
+    why: 'the znode keeps its old data',
+    rule: 'mirror',
+    file: fed,
+    find: '(hasUnknownChildren || !isWhole)',
+    replace: 'hasUnknownChildren',
+    seeds: 20,
+  },
+  {
+    name: 'mirror: a feed leaves out the parent',
+    why: 'its Stat changes with its children',
+    rule: 'mirror',
+    file: 'src/server/client-port/feeds.ts',
+    find: 'if (changesParent) parents.add(outer(parentOf(path)));',
+    replace: '',
+    seeds: 20,
   },
 ];

@@ -153,7 +153,7 @@ test.each<[what: string, garbage: (lab: Lab) => void]>([
   ['an HTTP response', (lab) => lab.server.raw(new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n'))],
   [
     'a reply over the limit to no request',
-    (lab) => lab.server.raw(new Uint8Array([0, 0x20, 0, 0, ...new Uint8Array(16).fill(9)])),
+    (lab) => lab.server.raw(new Uint8Array([0, 0x20, 0, 0, ...new Uint8Array(20).fill(9)])),
   ],
   ['a response to another request', (lab) => lab.server.reply(99, 1, 0, statBody())],
   [

@@ -11,7 +11,7 @@ import {
 import { createSimulation } from 'zab-ensemble/testing';
 import type { SimClient } from '../../../../src/testing/client.ts';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
-import { atOldServer } from '../support/old-server.ts';
+import { atOldServer, withoutFeeds, withReadLimit } from '../support/old-server.ts';
 
 let sim: Simulator;
 let node: EnsembleNode;
@@ -44,6 +44,7 @@ const SOURCES: Record<string, () => Promise<EnsembleNode | Session>> = {
   'a node of this process': async () => node,
   'an in-process session': () => sim.openSession(1),
   'a session over the wire': () => client.connect(),
+  'a session at a server without feeds': async () => withoutFeeds(await client.connect()),
 };
 
 describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
@@ -203,11 +204,18 @@ it('ends with a plain session, and so do its waits', async () => {
   expect(() => mirror.getChildren('/kept')).toThrow(expect.objectContaining({ code: 'SESSION_EXPIRED' }));
 });
 
-it('shows only whole transactions, and keeps advancing, when the subtree never stops changing', async () => {
-  const paths = ['/pairs/a', '/pairs/b'];
+const sometimesPause = () =>
+  sim.chance.chance(0.3) ? new Promise<void>((resolve) => sim.clock.setTimer(5, resolve)) : Promise.resolve();
+
+it.each([
+  ['with feeds', (given: Session) => given],
+  ['without feeds', withoutFeeds],
+  ['that limits multiRead', (given: Session) => withReadLimit(given, 1, sometimesPause)],
+])('at a server %s, shows whole transactions of a subtree that never stops changing', async (name, at) => {
+  const paths = [`/pairs ${name}/a`, `/pairs ${name}/b`];
   for (const path of paths) await session.createPath(path, '0');
-  const distant = sim.client('distant');
-  const mirror = mirrorTree(await distant.connect(), '/pairs', options);
+  const distant = sim.client(name.replaceAll(' ', '-'));
+  const mirror = mirrorTree(at(await distant.connect()), `/pairs ${name}`, options);
   await sim.run(mirror.ready());
   const before = mirror.lastZxid;
   const shown = () => paths.map((path) => Number(mirror.getData(path)?.text()));
@@ -225,7 +233,7 @@ it('shows only whole transactions, and keeps advancing, when the subtree never s
 it('with maxDelay, shows each znode as it was last read when the subtree never stops changing', async () => {
   await session.createPath('/busy/a', '0');
   const far = sim.client('far');
-  const mirror = mirrorTree(await far.connect(), '/busy', { ...options, maxDelay: 50 });
+  const mirror = mirrorTree(withoutFeeds(await far.connect()), '/busy', { ...options, maxDelay: 50 });
   await sim.run(mirror.ready());
   const before = mirror.lastZxid;
   for (const id of sim.servers) sim.network.slow(id, far.id, { latency: { min: 20, max: 20 } });
@@ -259,4 +267,18 @@ it('ends with one clear error when a list of children is over the reply limit', 
   await expect(mirror.ready()).rejects.toMatchObject({ code: 'MARSHALLING_ERROR', path: '/wide' });
   expect([errors.length, mirror.isCurrent]).toEqual([1, false]);
   expect(() => mirror.exists('/wide')).toThrow(expect.objectContaining({ code: 'MARSHALLING_ERROR' }));
+});
+
+it('on an in-process session, does not wait behind the writes of that session', async () => {
+  const [id] = sim.servers.filter((server) => server !== sim.leader);
+  const [busy, writer] = [await sim.openSession(id), await sim.openSession(sim.leader!)];
+  await using mirror = mirrorTree(busy, '/followed');
+  await sim.run(mirror.ready());
+  sim.network.slow(id, sim.leader!, { latency: { min: 200, max: 200 } });
+  const pending = busy.create('/slow');
+  await sim.run(writer.create('/followed'));
+  await sim.advance(50);
+  expect([mirror.exists('/followed') !== undefined, sim.treeOf(id).has('/slow')]).toEqual([true, false]);
+  await sim.run(pending);
+  sim.heal();
 });

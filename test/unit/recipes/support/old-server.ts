@@ -1,5 +1,7 @@
 import type { Session, Watcher, WatchOptions } from 'zab-ensemble';
 import type { KeptSession } from 'zab-ensemble/recipes';
+import { ZabError } from '../../../../src/base/model/errors.ts';
+import { INTERNALS, internalsOf } from '../../../../src/client/session/internals.ts';
 
 /** The same object with some methods replaced. */
 export function replaced<T extends object>(target: T, methods: Readonly<Record<string | symbol, unknown>>): T {
@@ -11,12 +13,28 @@ export function replaced<T extends object>(target: T, methods: Readonly<Record<s
   return new Proxy(target, { get });
 }
 
+/** A session as at a server without feeds. */
+export const withoutFeeds = (session: Session): Session =>
+  replaced(session, { [INTERNALS]: replaced(internalsOf(session), { openFeed: () => undefined }) });
+
+/** A session as at a server of ZooKeeper 3.10, which refuses a `multiRead` of more than `limit` operations. */
+export function withReadLimit(session: Session, limit: number, pause?: () => Promise<unknown>): Session {
+  let last: Promise<unknown> = Promise.resolve();
+  const multiRead: Session['multiRead'] = async (operations) => {
+    if (operations.length > limit) throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: too many', 'not-done');
+    // Writes can come between two requests that were sent together.
+    await (last = last.then(pause));
+    return session.multiRead(operations);
+  };
+  return replaced(withoutFeeds(session), { multiRead });
+}
+
 /** A session as at a server of ZooKeeper 3.5: persistent watches end as soon as they are asked for. */
 export function atOldServer(session: Session): Session {
   const signal = AbortSignal.abort();
   const watch = (path: string, listener: unknown) =>
     typeof listener === 'function' ? () => {} : session.watch(path, { signal });
-  return replaced(session, { watch });
+  return replaced(withoutFeeds(session), { watch });
 }
 
 /** A kept session whose sessions are all at such servers. */
@@ -35,5 +53,5 @@ export function withoutEventZxids(session: Session): Session {
     typeof listener === 'function'
       ? session.watch(path, (event) => listener({ ...event, zxid: event.zxid.and(0) }), options)
       : session.watch(path, listener);
-  return replaced(session, { watch });
+  return replaced(withoutFeeds(session), { watch });
 }

@@ -84,9 +84,9 @@ test.each(['wchs', 'wchc', 'wchp'])('%s is made in slices, with the same result'
   const whole = await ask(rig.port(1), word);
   THRESHOLDS.portTurnMs = 0;
   const turns = new Set();
-  const { entries } = WatchTable.prototype;
-  vi.spyOn(WatchTable.prototype, 'entries').mockImplementation(function* (kind) {
-    for (const entry of entries.call(this, kind)) {
+  const { entriesOf } = WatchTable;
+  vi.spyOn(WatchTable, 'entriesOf').mockImplementation(function* (tables, kind) {
+    for (const entry of entriesOf(tables, kind)) {
       turns.add(loop.turn);
       yield entry;
     }
@@ -100,7 +100,7 @@ test('long reports are made one after the other, and one that fails says so', as
   THRESHOLDS.portTurnMs = 0;
   let order = '';
   const names = [...'ab'];
-  vi.spyOn(WatchTable.prototype, 'entries').mockImplementation(function* () {
+  vi.spyOn(WatchTable, 'entriesOf').mockImplementation(function* () {
     const name = names.shift();
     for (let i = 0; i < 2000; i++) {
       if (!order.endsWith(name)) order += name;
