@@ -6,9 +6,9 @@ import type { Faults } from './faults.ts';
 const INTERVAL = 5;
 
 /**
- * In some episodes, keeps the first map under steady load while a distant network client has it open. Each key is new,
- * and is written four times within that client's round trip. The model ignores those keys, but every call must still end
- * and be serializable. Returns the function that ends the load.
+ * In some episodes, keeps the first map under steady load while a distant network client has it open. At every moment a
+ * new key is about to be written again, within that client's round trip. The model ignores those keys, but every call
+ * must still end and be serializable. Returns the function that ends the load.
  */
 export function startLoad(sim: Simulator, instances: readonly Instance[], stage: Stage, faults: Faults): () => void {
   const { root, callers, mix } = stage;
@@ -21,7 +21,7 @@ export function startLoad(sim: Simulator, instances: readonly Instance[], stage:
     for (let n = 0; !isOver; n++) {
       // The end of the faults restores the links.
       if (n % 100 === 0) faults.distance(client.instance.id, false);
-      node!.session.set(`${root}/m0/load-${n >> 2}`, `${n}`).catch(() => {});
+      node!.session.set(`${root}/m0/load-${n % 2 === 0 ? n + 3 : n}`, `${n}`).catch(() => {});
       await sleep(INTERVAL);
     }
   };

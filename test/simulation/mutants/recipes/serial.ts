@@ -48,6 +48,15 @@ export const mutants: readonly RecipeMutant<never>[] = [
     seeds: 20,
   },
   {
+    name: 'serial: the servers have no feeds',
+    why: 'a distant map under steady load stands still, and its calls never end',
+    plan: 'recipes',
+    file: 'src/server/client-port/client-reads.ts',
+    find: 'record.path.startsWith(FEED_PATH)',
+    replace: 'false',
+    seeds: 30,
+  },
+  {
     name: 'serial: a key that was read as expired is not deleted',
     why: 'a renewal in flight revives it',
     plan: 'recipes',
