@@ -178,8 +178,6 @@ export class FailureDetector {
     if (learner.hasExtendedLeader && this.#ctx.reachability.probes(leaderId) === undefined) this.greet(leaderId);
     if (!isWatched || this.#omitsHeartbeat(learner)) return;
     const suspects = this.#suspects;
-    // After an outage of both ports, the quorum link gets a full timeout for its retransmission.
-    if (suspects) this.#stalls = new StallDetector();
     const others = suspects
       ? quorum.ids.filter((voter) => voter !== id && voter !== leaderId && this.#answersHeartbeats(voter))
       : [];
@@ -220,11 +218,14 @@ export class FailureDetector {
   #checkLink(learner: Learner, { state, extension = {} }: Notification): void {
     const { link, leaderId, isConnected } = learner;
     if (link === null || this.#checkedBeat === this.#beat) return;
+    // After an outage of both ports in either direction, the quorum link gets a full timeout for its retransmission.
+    if (this.#exceedsTimeout(this.#beat - this.#checkedBeat - 1)) this.#stalls = new StallDetector();
     this.#checkedBeat = this.#beat;
     if (!isConnected && state !== PeerState.LEADING && !(learner instanceof HistoryFetch)) return;
     // A second attempt gets the transport's own timeout, because a handshake over a long distance can take that long.
     if (!isConnected && this.#ctx.reachability.isBlocked(leaderId)) return;
-    if (this.#exceedsTimeout(this.#stalls.check(link, extension)))
+    // The first interval does not count, because its reply can have come just before the next heartbeat.
+    if (this.#exceedsTimeout(this.#stalls.check(link, extension) - 1))
       learner.blocked(`it answers heartbeats, but its quorum link has delivered nothing for ${this.#timeout} ms`);
   }
 

@@ -85,6 +85,31 @@ test('quorum loss: the only server that the others reach becomes the leader', as
   expect(await elected(sim, sim.servers, leader, 5000)).toBe(others[0]);
 });
 
+test.each(['from', 'to', 'from and to'])(
+  'a follower stays if its link resumes within the timeout after an outage of the path %s the leader',
+  async (direction) => {
+    const { sim, leader, others } = await ensemble(3);
+    sim.network.backoff = false;
+    sim.network.retransmit = { min: 1, max: 1 };
+    const [follower] = others;
+    const { quorumPort } = sim.node(leader).members.servers[0];
+    const session = await sim.openSession(leader);
+    sim.always('the follower serves', () => sim.node(follower).serving);
+    // The first reply after an outage can come at any moment between two heartbeats, which are 200 ms apart.
+    for (let phase = 0; phase < 200; phase += 40) {
+      if (direction !== 'to') sim.partition([leader], [follower], { oneWay: true });
+      if (direction !== 'from') sim.partition([follower], [leader], { oneWay: true });
+      await session.setData('/a', 'in flight');
+      await sim.advance(3000 + phase);
+      sim.heal();
+      sim.network.block(leader, quorumPort);
+      await sim.advance(990);
+      sim.heal();
+      await sim.advance(1000);
+    }
+  },
+);
+
 test('chain: a follower that loses only the leader causes no election', async () => {
   const { sim, leader, others } = await ensemble(3);
   const { epoch } = sim.node(leader);

@@ -40,7 +40,8 @@ test('after a partition, the quorum link has a full timeout to deliver again', (
   advance(TIMEOUT / 2, { answered: true });
   advance(2 * TIMEOUT, { answered: false });
 
-  advance(TIMEOUT, { answered: true });
+  // The first reply can come at the end of its interval, and so just before the second.
+  advance(TIMEOUT + TIMEOUT / 5, { answered: true });
   expect(blocked).not.toHaveBeenCalled();
 
   advance(TIMEOUT / 5, { answered: true });
@@ -51,6 +52,6 @@ test('a few lost heartbeats do not hide a blocked quorum link', () => {
   const { advance, blocked } = stalledFollower();
   advance(TIMEOUT / 2, { answered: true });
   advance(TIMEOUT / 2, { answered: false });
-  advance(TIMEOUT / 2, { answered: true });
+  advance(TIMEOUT / 2 + TIMEOUT / 5, { answered: true });
   expect(blocked).toHaveBeenCalledOnce();
 });
