@@ -135,6 +135,12 @@ export const THRESHOLDS = {
   fairShareBytes: 32 * 1024,
   /** A sync that follows more writes of its session than this is sent only when they have been applied. */
   writesBeforeSync: 8,
+  /** An in-process session takes no further call while the results that its callers have yet to get are this large. */
+  unseenResultBytes: 32 << 20,
+  /** A smaller read does not count, because any call that waits takes about as much memory. */
+  smallReadBytes: 2048,
+  /** After this many ms of such reads the session lets the event loop run. */
+  readTurnMs: 10,
 
   // ---- change streams ----
 

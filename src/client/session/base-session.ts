@@ -128,6 +128,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   readonly #limits: CallLimits = {
     admit: (call, waiting) => this.admitWaiting(call, waiting),
     release: (call) => this.releaseWaiting(call),
+    pause: () => this.pauseWaiting(),
     parentBytes: (path) =>
       sizeBound({ op: Op.create, path, data: null, acl: this.#options.defaultAcl, flags: 0, ttl: 0 }),
   };
@@ -324,6 +325,11 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   /** A call that {@link admitWaiting} has counted no longer waits. */
   protected releaseWaiting(_call: Call): void {}
+
+  /** See {@link CallLimits.pause}. */
+  protected pauseWaiting(): Promise<void> | undefined {
+    return undefined;
+  }
 
   setData(path: string, data: DataInput, options?: VersionOptions): Promise<Stat> {
     const request = (): SetDataRequest => setDataRequest(path, data, checkOptions(USAGES.setData, options, path));

@@ -23,6 +23,8 @@ export interface CallLimits {
   release(call: Call): void;
   /** An upper bound on the size of the operation that creates this parent. */
   parentBytes(path: string): number;
+  /** Undefined if the session can take the next call now. Otherwise it resolves when to ask again. */
+  pause(): Promise<void> | undefined;
 }
 
 /** A late write other than a `set`. */
@@ -71,6 +73,7 @@ class QueuedCall extends Call {
  * Runs the `set` calls of a session in order with its other calls. A set can need several requests, so later calls
  * wait here until it has settled. Consecutive sets that have waited share one transaction, so that they do not take a
  * commit each. Lost work has a queue of its own, because all its writes are slow and must delay nobody else.
+ * Calls also wait here while a session paces its large reads.
  */
 export class SetQueue {
   readonly #session: Session;
@@ -161,6 +164,8 @@ export class SetQueue {
   #advance(): void {
     this.#isBusy = true;
     for (const call of this.#waiting) {
+      const pause = this.#limits.pause();
+      if (pause !== undefined) return void detached(() => pause.then(() => this.#advance()));
       const { task } = call;
       if (typeof task !== 'function') {
         const run = (): Promise<void> => ('run' in task ? this.#runSequence(call, task) : this.#run(this.#takeSets()));

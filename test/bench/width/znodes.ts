@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Acl, CREATOR_ALL_ACL, digestId, OPEN_ACL, Perms } from 'zab-ensemble';
 import { amongZnodes, BOTH, type Case, NODE, REPLICAS, SESSIONS, timed } from './case.ts';
-import { all, document, fill, inBatches, NOT_ASCII, range, untilChildren } from './shapes.ts';
+import { Arrivals, all, document, fill, inBatches, NOT_ASCII, nothing, range, untilChildren } from './shapes.ts';
 import type { Stage } from './stage.ts';
 
 /* The calls of a session, and the reads of a node's tree. */
@@ -89,6 +89,13 @@ const READS: Case[] = [
   amongZnodes('getChildren of n after a create, each', SESSIONS, 1000, (stage, n) => {
     const { session, path } = stage;
     return stage.repeat(n, (turn) => session.create(`${path}/new-${turn}`).then(() => session.getChildren(path)));
+  }),
+  timed('getChildren on each event of a burst of n, per name', SESSIONS, 300, async (stage, n) => {
+    const [{ session, path, signal }, lists] = [stage, new Arrivals()];
+    await fill(stage, 0);
+    session.watch(path, () => void session.getChildren(path).then(lists.arrive, nothing), { signal });
+    await session.sync();
+    return stage.once(n * n, () => lists.after(n, () => all(n, (i) => session.create(`${path}/${i}`))));
   }),
   amongZnodes('tree.getData among n', REPLICAS, 2000, (stage, n) =>
     stage.read((i) => stage.node.tree.getData(`${stage.path}/key-${(i * 7919) % n}`)?.text()),

@@ -104,8 +104,8 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a read overtakes the writes before it',
     why: 'a session reads its own writes',
     file: 'src/server/node/sessions/session.ts',
-    find: 'if ((this.#calls.length === 0 || this.readsAtOnce) && !this.#failover?.isBlocked) return',
-    replace: 'if (!this.#failover?.isBlocked) return',
+    find: '(this.#calls.length === 0 || this.readsAtOnce) && !this.#failover?.isBlocked',
+    replace: '!this.#failover?.isBlocked',
     seeds: 10,
   },
   {

@@ -7,6 +7,7 @@ import { withoutStack, ZabError } from '../../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Request, Stat, SyncRequest, Txn } from '../../../base/model/records.ts';
 import { frozenLong, frozenZxid, ZXID_NONE } from '../../../base/model/zxid.ts';
 import { octetsFromBytes, octetsFromText } from '../../../base/util/bytes.ts';
+import { detached } from '../../../base/util/detached.ts';
 import type { MemoryAccount } from '../../../base/util/memory-account.ts';
 import type { Access } from '../../../client/session/access.ts';
 import { checkedPath, checkedPrefix, checkedString } from '../../../client/session/arguments.ts';
@@ -44,6 +45,16 @@ import type { HolderHost, ReplicaControl } from '../../replica/hooks.ts';
 import { CallQueue } from './call-queue.ts';
 import { Failover, type RequestDraft } from './failover.ts';
 import type { OutstandingCalls } from './outstanding-calls.ts';
+import { ReadPacer } from './read-pacer.ts';
+import {
+  ACL_SIZE,
+  CHILDREN_SIZE,
+  ifLarge,
+  type ReadSize,
+  sizeOfData,
+  sizeOfEphemerals,
+  sizeOfReads,
+} from './read-sizes.ts';
 
 /** The parts of this process that a session uses. */
 export interface SessionHost {
@@ -103,6 +114,7 @@ export class LocalSession extends BaseSession {
   readonly #calls: CallQueue;
   /** Null without the option `transparentFailover`. */
   readonly #failover: Failover | null;
+  readonly #pacer: ReadPacer;
   #auth: readonly Id[] = [IN_PROCESS];
   #lastCxid: number;
   /** The tree's zxid when the session was last connected. */
@@ -150,6 +162,7 @@ export class LocalSession extends BaseSession {
     this.#failover = transparentFailover
       ? new Failover({ control: host.control, calls: this.#calls, settler: this.settler, send, admit, release })
       : null;
+    this.#pacer = new ReadPacer(clock, host.account, () => this.#earlierCalls());
   }
 
   get lastZxid(): Long {
@@ -300,6 +313,14 @@ export class LocalSession extends BaseSession {
     this.#host.outstanding.remove(call);
   }
 
+  protected override pauseWaiting(): Promise<void> | undefined {
+    return this.#pacer.isFull ? detached(() => this.#pacer.pause()) : undefined;
+  }
+
+  async #earlierCalls(): Promise<void> {
+    if (this.#pendingCalls > 0) await this.#queueRead('', () => {}, undefined).catch(() => {});
+  }
+
   protected override refusal(path: string, signal: AbortSignal | undefined, canWait: boolean): ZabError | null {
     const { stopped } = this.#host;
     return stopped === null ? super.refusal(path, signal, canWait) : stoppedError('not-done', stopped.cause, path);
@@ -343,22 +364,24 @@ export class LocalSession extends BaseSession {
 
   getData(path: string, options?: ReadOptions): Promise<ZnodeData> {
     const watch = options?.watch;
-    return this.runLocally(USAGES.getData, path, options, () => {
+    const read = (): ZnodeData => {
       const data = this.#dataOf(path);
       this.#watch('data', path, watch);
       return data;
-    });
+    };
+    return this.runLocally(USAGES.getData, path, options, read, sizeOfData(this.#host.control.tree));
   }
 
   getChildren(path: string, options?: ReadOptions): Promise<{ children: string[]; stat: Stat }> {
     const watch = options?.watch;
-    return this.runLocally(USAGES.getChildren, path, options, () => {
+    const read = (): { children: string[]; stat: Stat } => {
       this.#requirePermission(path, Perms.READ);
       const { tree } = this.#host.control;
       const result = { children: tree.getChildren(path)!, stat: tree.exists(path)! };
       this.#watch('child', path, watch);
       return result;
-    });
+    };
+    return this.runLocally(USAGES.getChildren, path, options, read, CHILDREN_SIZE);
   }
 
   getAllChildrenNumber(path: string, options?: CallOptions): Promise<number> {
@@ -369,18 +392,18 @@ export class LocalSession extends BaseSession {
   }
 
   getEphemerals(prefix = '/', options?: CallOptions): Promise<string[]> {
-    return this.runLocally(USAGES.getEphemerals, prefix, options, () =>
-      this.#host.control.tree.getEphemerals(this.id, checkedPrefix(prefix)),
-    );
+    const read = (): string[] => this.#host.control.tree.getEphemerals(this.id, checkedPrefix(prefix));
+    return this.runLocally(USAGES.getEphemerals, prefix, options, read, sizeOfEphemerals(this.id));
   }
 
   getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }> {
-    return this.runLocally(USAGES.getAcl, path, options, () => {
+    const read = (): { acl: readonly Acl[]; stat: Stat } => {
       this.#requirePermission(path, Perms.READ | Perms.ADMIN);
       const { tree } = this.#host.control;
       const slot = tree.table.find(inner(path));
       return { acl: copyOfAcl(this.#host.access.shownAcl(slot, this.#auth)), stat: tree.stat(slot) };
-    });
+    };
+    return this.runLocally(USAGES.getAcl, path, options, read, ACL_SIZE);
   }
 
   readMode(path: string, options: CallOptions): Promise<ZnodeMode> {
@@ -396,7 +419,7 @@ export class LocalSession extends BaseSession {
       const copy = readOperations(operations).map(({ type, path }) => ({ type, path: checkedString(path) }));
       const read = (one: ReadOperation): ReadResult =>
         this.#host.control.tree.has(one.path) ? this.#readOne(one) : withoutStack(() => this.#readOne(one));
-      return this.runLocally(USAGES.multiRead, '', options, () => copy.map(read));
+      return this.runLocally(USAGES.multiRead, '', options, () => copy.map(read), sizeOfReads(copy));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -434,32 +457,62 @@ export class LocalSession extends BaseSession {
     if (!allowed) throw ZabError.fromNumber(Err.noAuth, path);
   }
 
-  /** Runs a read immediately, or after the calls in flight. The path is validated only if the lookup misses. */
-  protected runLocally<T>(usage: Usage, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
+  /**
+   * Runs a read immediately, or after the calls in flight. The path is validated only if the lookup misses. A read
+   * whose result can be large has `size`.
+   */
+  protected runLocally<T>(
+    usage: Usage,
+    path: string,
+    options: CallOptions | undefined,
+    run: () => T,
+    size?: ReadSize,
+  ): Promise<T> {
     let signal: AbortSignal | undefined;
+    let bytes: number;
     try {
       checkOptions(usage, options, path);
       signal = this.signalOf(options);
-      if (this.sets.claimsCall()) return this.#readAfterSets(usage, path, signal, run);
+      const { sets } = this;
+      if (sets.claimsCall()) return this.#readAfterSets(usage, path, signal, run, size);
       const refusal = this.refusal(path, signal, this.#failover !== null);
       if (refusal !== null) return Promise.reject(refusal);
-      if ((this.#calls.length === 0 || this.readsAtOnce) && !this.#failover?.isBlocked) return this.settler.now(run());
+      const isImmediate = (this.#calls.length === 0 || this.readsAtOnce) && !this.#failover?.isBlocked;
+      bytes = size === undefined || this.readsAtOnce ? 0 : this.#countedSize(size, path, isImmediate);
+      // If the queue is not empty, it has made this call itself, and has already paused.
+      if (bytes !== 0 && this.#pacer.isFull && sets.isEmpty) return this.#readAfterSets(usage, path, signal, run, size);
+      if (bytes !== 0 && isImmediate) this.#pacer.ran(bytes);
+      if (isImmediate) return this.settler.now(run());
     } catch (error) {
       return Promise.reject(error);
     }
-    const excess = this.#host.outstanding.refusal(0, this.#hasReserve, path);
-    return excess === null ? this.#queueRead(path, run, signal) : Promise.reject(excess);
+    const excess = this.#host.outstanding.refusal(size?.request ?? 0, this.#hasReserve, path);
+    if (excess !== null) return Promise.reject(excess);
+    return this.#queueRead(path, bytes === 0 ? run : this.#pacer.queue(bytes, run), signal, size?.request);
   }
 
-  #readAfterSets<T>(usage: Usage, path: string, signal: AbortSignal | undefined, run: () => T): Promise<T> {
-    return this.sets.add(path, signal, 0, () => this.runLocally(usage, path, { signal }, run));
+  /** The size of a result as it counts for the {@link ReadPacer}. Each pending call of the process can add to it. */
+  #countedSize(size: ReadSize, path: string, isImmediate: boolean): number {
+    const { control, outstanding } = this.#host;
+    return typeof path === 'string' ? ifLarge(size.result(control.tree, path, isImmediate ? 0 : outstanding.count)) : 0;
   }
 
-  #queueRead<T>(path: string, run: () => T, signal: AbortSignal | undefined): Promise<T> {
+  #readAfterSets<T>(
+    usage: Usage,
+    path: string,
+    signal: AbortSignal | undefined,
+    run: () => T,
+    size: ReadSize | undefined,
+  ): Promise<T> {
+    return this.sets.add(path, signal, size?.request ?? 0, () => this.runLocally(usage, path, { signal }, run, size));
+  }
+
+  #queueRead<T>(path: string, run: () => T, signal: AbortSignal | undefined, bytes = 0): Promise<T> {
     if (this.#failover !== null)
-      return this.#failover.add({ kind: CallKind.read, path, run, draft: null, ops: null, bytes: 0, signal });
+      return this.#failover.add({ kind: CallKind.read, path, run, draft: null, ops: null, bytes, signal });
     return new Promise<T>((resolve, reject) => {
       const call = new Call(CallKind.read, 0, path, run, resolve as (value: never) => void, reject, this.settler);
+      call.bytes = bytes;
       this.#host.outstanding.add(call);
       if (signal !== undefined) call.listen(signal);
       this.#calls.push(call);
