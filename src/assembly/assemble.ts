@@ -112,7 +112,8 @@ export function assembleReplicaThread(
 }
 
 /** What a node has in addition to its options. */
-interface NodeParts<E extends Engine> extends Pick<NodeExtras, 'services' | 'fleet' | 'sessionRecord' | 'startReport'> {
+interface NodeParts<E extends Engine>
+  extends Pick<NodeExtras, 'services' | 'fleet' | 'sessionRecord' | 'startReport' | 'surviveRejections'> {
   /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
   readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }

@@ -31,6 +31,7 @@ import { NODE_JS } from './platform.ts';
 import { startThread } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';
 import { runInThread, type ThreadCaller } from './thread/temporary-thread.ts';
+import { surviveRejections } from './unhandled-rejections.ts';
 import { areBlank, checkBeforeFounding, checkedOpen } from './unused-directories.ts';
 import { membershipStore } from './zoo-cfg/stored-members.ts';
 
@@ -107,7 +108,7 @@ function buildNode(
   // A thread creates its own HTTP services. Invalid certificates must still be reported now instead of on start.
   const ports = servicesOf(plan);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
-  const parts = { sessionRecord, startReport, fleet };
+  const parts = { sessionRecord, startReport, fleet, surviveRejections };
   if (thread === null)
     return assembleNode(resolved, { ...parts, services: [...ports, ...services], openStorage: checkedOpen(plan) });
   return assembleApplication(resolved, {

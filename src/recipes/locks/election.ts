@@ -4,10 +4,11 @@ import { awaitCleanupBriefly } from '../../client/kept/cleanup.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
+import { enclosingWorks } from '../../client/session/late-work.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { fenceOf, WRITE_OPTIONS, type WriteOptions, workUnder } from '../runtime/fence.ts';
-import { delayShutdown, isShuttingDown } from '../runtime/shutdown.ts';
+import { afterJobs, delayShutdown, isShuttingDown } from '../runtime/shutdown.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';
@@ -61,8 +62,21 @@ export class Election {
    *
    * `signal` withdraws from the election and aborts the term, and so does a shutdown of the node. `timeout` limits the
    * wait for the first term. With a `fence`, this rejects with ENDED_HOLD once the signal of that is aborted.
+   *
+   * During a shutdown it rejects only when the node's jobs have ended, because many programs exit at that rejection.
    */
   async lead<T>(work: (term: Term) => T | Promise<T>, options: WriteOptions = {}): Promise<T> {
+    // A job or a term must not wait for its own end.
+    const isNested = Boolean(enclosingWorks()?.length);
+    try {
+      return await this.#campaign(work, options);
+    } catch (error) {
+      if (!isNested) await afterJobs(this.#source);
+      throw error;
+    }
+  }
+
+  async #campaign<T>(work: (term: Term) => T | Promise<T>, options: WriteOptions): Promise<T> {
     const { signal, timeout, fence } = checkOptions(LEAD, options, this.#path);
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     const tied = fenceOf(fence, this.#path) && { fence };

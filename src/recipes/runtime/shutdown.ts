@@ -1,5 +1,6 @@
 import { ShutdownError } from '../../client/session/drain.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import { until } from '../../io/async/waits.ts';
 
 /** Aborted when the node behind a session or kept session starts to shut down. */
 export const shutdownSignal = (source: object): AbortSignal | undefined => internalsOf(source).drain?.signal;
@@ -14,6 +15,12 @@ export const delayShutdown = (source: object): (() => void) => internalsOf(sourc
 
 /** Extends that delay to the time for jobs, until the returned function is called. */
 export const acceptJob = (source: object): (() => void) => internalsOf(source).drain?.enterJob() ?? (() => {});
+
+/** During a shutdown, resolves when the node's jobs have ended or are overdue. */
+export async function afterJobs(source: object): Promise<void> {
+  const drain = internalsOf(source).drain?.root;
+  if (drain?.signal.aborted) await until(drain.overdue, drain.jobsEnded()).catch(() => {});
+}
 
 /** Like {@link delayShutdown}, for a write. Throws NODE_STOPPED if the shutdown is past its jobs. */
 export function acceptWrite(source: object): () => void {

@@ -58,7 +58,7 @@ import type { PortName, Service, ServiceHost } from './service.ts';
 import { AbandonedSessions, type SessionRecord } from './sessions/abandoned.ts';
 import { KeptNodeSession } from './sessions/node-session.ts';
 import { Sessions } from './sessions/sessions.ts';
-import { Shutdown } from './shutdown.ts';
+import { Shutdown, type ShutdownHost } from './shutdown.ts';
 import type { StartReport } from './start-report.ts';
 
 /*
@@ -137,6 +137,7 @@ export interface NodeExtras {
   readonly startReport?: StartReport;
   /** Set for the application's half of a node whose replica is in another thread. */
   readonly hasThread?: boolean;
+  readonly surviveRejections?: ShutdownHost['surviveRejections'];
 }
 
 export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNode {
@@ -266,7 +267,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.closed = this.released.then(() => {
       if (this.#life.cause !== null) throw this.#life.cause;
     });
-    this.shutdownSequence = this.#newShutdown();
+    this.shutdownSequence = this.#newShutdown(extras);
   }
 
   #newInternals(): Partial<SessionInternals> {
@@ -274,13 +275,15 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     return { contact: this.#engine.contact, follow: this.#follow, failure: this.#failure.signal, logger };
   }
 
-  #newShutdown(): Shutdown {
+  #newShutdown({ surviveRejections }: NodeExtras): Shutdown {
     return new Shutdown(this.#options, {
       sessions: this.#sessions,
       services: this.#services,
       endKeptSession: (reason) => void this.#session?.end(reason),
       stop: () => this.stop(),
       halt: () => this.#end(null),
+      hasFailed: () => this.#life.cause !== null,
+      surviveRejections,
     });
   }
 

@@ -1,5 +1,6 @@
 import type { WaitOptions } from '../../api/kept-session.ts';
-import type { ZabError } from '../../base/model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { orElse, withCauses } from '../../base/util/exceptions.ts';
 import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { onState } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
@@ -32,7 +33,14 @@ export interface ShutdownHost {
   stop(): Promise<void>;
   /** Stops without waiting for the handover. */
   halt(): void;
+  hasFailed(): boolean;
+  /** Keeps an expected rejection that nobody handles from ending the process. A simulated node has no process. */
+  readonly surviveRejections?: (isExpected: (reason: unknown) => boolean) => Disposable;
 }
+
+/** A shutdown ends calls and aborts signals with these codes. The second is that of a session that it has closed. */
+const isEnding = (error: unknown): boolean =>
+  error instanceof ZabError && (error.code === 'NODE_STOPPED' || error.code === 'SESSION_EXPIRED');
 
 /** `signal` aborts when the step's time is up. The shutdown then continues, as it does if the step fails. */
 type ShutdownStep = (signal: AbortSignal) => Promise<unknown>;
@@ -74,8 +82,21 @@ export class Shutdown {
     this.#ended.abort();
   }
 
+  /**
+   * A wait at the top level of a program, such as that of a candidate, has nobody to catch its rejection, which would
+   * end the process before the shutdown is complete. Most such rejections cannot be delayed instead, because a job or a
+   * request might await them.
+   */
+  readonly #isExpected = (error: unknown): boolean => {
+    if (this.#host.hasFailed() || !orElse(() => withCauses(error).some(isEnding), false)) return false;
+    const { logger, id } = this.#options;
+    logger('info', 'the shutdown has ended a call whose rejection nobody handles', { server: id, error });
+    return true;
+  };
+
   async #sequence(given: number | undefined): Promise<void> {
     const host = this.#host;
+    using _survival = host.surviveRejections?.(this.#isExpected);
     const { clock } = this.#options;
     const [start, timeout] = [clock.now(), given ?? DEFAULT_TIMEOUT];
     const reserve = Math.min(timeout / 4, Math.max(RESERVE, RESERVE_PER_JOB * host.sessions.drain.size));

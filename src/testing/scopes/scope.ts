@@ -1,6 +1,5 @@
 import { ZabError } from '../../base/model/errors.ts';
 import { asError } from '../../base/util/exceptions.ts';
-import { ShutdownError } from '../../client/session/drain.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { hint } from '../hint.ts';
 import { Violation } from '../probes/probe.ts';
@@ -83,8 +82,6 @@ export class Scope {
   reportRejection(reason: unknown): void {
     const { id, kernel } = this.#machine;
     const cause = asError(reason);
-    if (!this.#hasEnded && cause instanceof ShutdownError)
-      hint('a program leaves NODE_STOPPED unhandled during a shutdown, which would crash a real process. Catch it.');
     if (this.#hasEnded || (cause instanceof ZabError && cause.code === 'NODE_STOPPED')) return;
     const what = `an unhandled rejection would have crashed the process: ${cause.stack}`;
     kernel.fail(new Error(`${whoIs(id)}: ${what}`, { cause }));

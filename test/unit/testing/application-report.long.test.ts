@@ -138,7 +138,7 @@ test('a fault waits for the middle of a scheduled run', async () => {
   expect(error.message).toContain('two runs overlap');
 });
 
-test('a skipped fault, an unhandled NODE_STOPPED and a shutdown that times out are all reported', async () => {
+test('a skipped fault and a shutdown that times out are both reported', async () => {
   const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const { printed } = await failureOf(
@@ -153,7 +153,7 @@ test('a skipped fault, an unhandled NODE_STOPPED and a shutdown that times out a
     { fleet: true, shrinkRuns: 1, faults: [{ at: 0, kind: 'lostDisk', servers: [1, 2] }] },
   );
   expect(printed).toMatch(/^shrinking seed 1: end\n.*the shutdown timed out while waiting for jobs.*its node stops/s);
-  expect(warn.mock.calls.join()).toMatch(/NODE_STOPPED unhandled.*lostDisk 1,2 .* was skipped/);
+  expect(warn.mock.calls.join()).toMatch(/lostDisk 1,2 .* was skipped/);
 });
 
 test.for([
