@@ -1,6 +1,7 @@
 import { orUndefined } from './exceptions.ts';
 import { gottenFrom, hasPrivateFields } from './instances.ts';
 import { MAX_JSON_DEPTH } from './json.ts';
+import { WalkGuard } from './walk-guard.ts';
 
 /*
  * `JSON.stringify` never fails for what it cannot represent: it writes `null` or `{}`, or nothing. So a value must
@@ -24,14 +25,17 @@ const lost = (what: string, advice: string): Loss => ({
 
 /** Throws a TypeError for a value that JSON would not preserve. */
 export function losslessJson(value: unknown): string {
-  const loss = lossIn(value, 0);
+  const loss = lossIn(value, new WalkGuard(), 0);
   if (loss === undefined) return JSON.stringify(value);
   const { what, keys } = loss;
   const path = keys.toReversed().slice(0, SHOWN_KEYS).join('.').slice(0, 200);
   throw new TypeError(`${keys.length === 0 ? 'it' : `its property ${JSON.stringify(path)}`} ${what}`);
 }
 
-function lossIn(value: unknown, depth: number, isReplacement = false): Loss | undefined {
+function lossIn(value: unknown, walk: WalkGuard, depth: number, isReplacement = false): Loss | undefined {
+  // A `toJSON` can return a new object each time, so only the original reveals a cycle.
+  const obstacle = isReplacement ? undefined : walk.obstacleAt(value, depth);
+  if (obstacle !== undefined) return { what: obstacle, keys: [] };
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return undefined;
   if (typeof value === 'number')
     return Number.isFinite(value) ? undefined : lost(String(value), 'use null or a string');
@@ -39,15 +43,16 @@ function lossIn(value: unknown, depth: number, isReplacement = false): Loss | un
   const { toJSON } = value as { readonly toJSON?: unknown };
   if (typeof toJSON === 'function' && !isReplacement && !ArrayBuffer.isView(value)) {
     const replacement: unknown = toJSON.call(value);
-    return replacement === null ? lost(`an invalid ${classOf(value)}`, 'use null') : lossIn(replacement, depth, true);
+    return replacement === null
+      ? lost(`an invalid ${classOf(value)}`, 'use null')
+      : lossIn(replacement, walk, depth, true);
   }
   if (typeof value !== 'object')
     return lost(`a ${typeof value}`, typeof value === 'bigint' ? 'use String(value)' : 'omit it');
-  if (depth >= MAX_JSON_DEPTH)
-    return { what: `refers to itself, or exceeds the limit of ${MAX_JSON_DEPTH} levels of nesting`, keys: [] };
+  if (depth >= MAX_JSON_DEPTH) return { what: `exceeds the limit of ${MAX_JSON_DEPTH} levels of nesting`, keys: [] };
   if (Array.isArray(value)) {
     for (let index = 0; index < value.length; index++) {
-      const loss = lossIn(value[index], depth + 1);
+      const loss = lossIn(value[index], walk, depth + 1);
       if (loss !== undefined) return below(index, loss);
     }
     return undefined;
@@ -56,7 +61,7 @@ function lossIn(value: unknown, depth: number, isReplacement = false): Loss | un
   if (ofInstance !== undefined) return ofInstance;
   for (const key of Object.keys(value)) {
     const field = (value as Record<string, unknown>)[key];
-    const loss = field === undefined ? undefined : lossIn(field, depth + 1);
+    const loss = field === undefined ? undefined : lossIn(field, walk, depth + 1);
     if (loss !== undefined) return below(key, loss);
   }
   return undefined;

@@ -4,7 +4,8 @@ import type { Size } from '../../base/util/memory-account.ts';
 
 /* All readers of a map share one decoded value, so none of them may be able to change it. */
 
-type Copier = () => unknown;
+/** `made` has the copies of the parts that the value has several times, so that each is made once. */
+type Copier = (made?: Map<Copier, unknown>) => unknown;
 
 const MUTATORS: readonly (readonly [type: new (...args: never[]) => object, methods: readonly string[]])[] = [
   [Map, ['set', 'getOrInsert', 'getOrInsertComputed', 'delete', 'clear']],
@@ -17,6 +18,8 @@ interface Walk {
   readonly visited: Map<object, Copier | undefined>;
   readonly size: ValueSize;
   depth: number;
+  /** Whether the value has a part with binary data several times. */
+  sharesBinary: boolean;
 }
 
 interface ValueSize extends Size {
@@ -73,9 +76,19 @@ export function immutable<T>(value: T, size: ValueSize = { data: 0, objects: 0, 
     if (isObject) for (const name in value) count(value[name], size);
     return isObject ? Object.freeze(value) : value;
   }
-  const copier = freeze(value, { visited: new Map(), size, depth: 0 });
-  return copier === undefined ? value : new Binary(copier as () => T);
+  const walk: Walk = { visited: new Map(), size, depth: 0, sharesBinary: false };
+  const copier = freeze(value, walk);
+  if (copier === undefined) return value;
+  return new Binary((walk.sharesBinary ? sharing(copier) : copier) as () => T);
 }
+
+const sharing =
+  (copier: Copier): Copier =>
+  () =>
+    copier(new Map());
+
+const copyWith = (copier: Copier, made: Map<Copier, unknown> | undefined): unknown =>
+  made === undefined ? copier() : made.getOrInsertComputed(copier, () => copier(made));
 
 /** {@link immutable} for what `JSON.parse` has returned, which has neither cycles, classes nor binary data. */
 export function frozenJson<T>(value: T, size: ValueSize, depth = 0): T {
@@ -145,7 +158,10 @@ function freeze(value: unknown, walk: Walk): Copier | undefined {
     size.isOpaque = true;
     return undefined;
   }
-  if (visited.has(value)) return visited.get(value);
+  if (visited.has(value)) {
+    walk.sharesBinary ||= visited.get(value) !== undefined;
+    return visited.get(value);
+  }
   visited.set(value, undefined);
   walk.depth++;
   const copier = value instanceof Map || value instanceof Set ? ofCollection(value, walk) : ofObject(value, walk);
@@ -192,15 +208,15 @@ function ofObject(value: object, walk: Walk): Copier | undefined {
   if (binary.length === 0) return undefined;
   const rest = shallowCopy(value);
   for (const [name] of binary) rest[name] = undefined;
-  return () => {
+  return (made) => {
     const copy = shallowCopy(rest);
-    for (const [name, copier] of binary) copy[name] = copier();
+    for (const [name, copier] of binary) copy[name] = copyWith(copier, made);
     return copy;
   };
 }
 
 function ofCollection(value: Map<unknown, unknown> | Set<unknown>, walk: Walk): Copier | undefined {
-  const copier = freeze([...value], walk) as (() => [unknown, unknown][]) | undefined;
+  const copier = freeze([...value], walk);
   const isMap = value instanceof Map;
-  return copier && (() => (isMap ? new Map(copier()) : new Set(copier())));
+  return copier && ((made) => (isMap ? new Map(copier(made) as never) : new Set(copier(made) as never)));
 }

@@ -1,5 +1,6 @@
 import { orUndefined } from '../../base/util/exceptions.ts';
 import { losslessJson } from '../../base/util/lossless-json.ts';
+import { checkFinite } from '../../base/util/walk-guard.ts';
 import { show } from '../../base/validation/values.ts';
 import { type Lookalike, lookalikesIn } from './columns.ts';
 import { type CanCopy, Comparison, type Copy, type Edit } from './comparison.ts';
@@ -22,7 +23,7 @@ import {
   shapeOf,
   valueAt,
 } from './json-fields.ts';
-import { formOf, hasFields, isAlike } from './likeness.ts';
+import { formOf, hasFields, isAlike, partsOf } from './likeness.ts';
 
 /*
  * The function of an update gets a schema's output and returns its input, but mostly copies the one into the other. A
@@ -57,10 +58,11 @@ export class OldValue {
     return isAlike(stored, seen) ? undefined : new OldValue(check, stored, seen);
   }
 
-  /** The input that means what the function's result does. Throws a TypeError if there is none. */
+  /** The input that means what the function's result does. Throws a TypeError if there is none, and a RangeError for a cycle. */
   inputFor(result: unknown): unknown {
     const base = this.#base();
     if (base === undefined) return result;
+    for (const value of [result, this.#seen]) checkFinite(value, partsOf);
     const lookalikes = lookalikesIn(base, this.#seen, result);
     const inputs = new Set(
       lookalikes.flatMap(({ path, verdict }) => (verdict === 'input' ? elementOf(path).join('\0') : [])),

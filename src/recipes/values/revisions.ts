@@ -48,7 +48,7 @@ function inputFor<Input>(old: OldValue, value: Input, path: string): Input {
   try {
     return old.inputFor(value) as Input;
   } catch (cause) {
-    // A cycle overflows the stack. The codec has the better message for it.
+    // The codec has the better message for a cycle.
     if (cause instanceof RangeError) return value;
     throw unstorable(path, messageOf(cause), cause);
   }

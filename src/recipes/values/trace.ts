@@ -4,12 +4,11 @@ import type { Fields } from './fingerprint.ts';
 /** The contents of a decoded value at one time, as a flat list, which reveals a later change. */
 export type Trace = readonly unknown[];
 
-/** A plain object at this depth suggests a cycle. */
-const TREE_DEPTH = 64;
+/** A value is taken for a tree up to this depth and this length of its trace. Remembering each object would be slow. */
+const TREE = { depth: 12, length: 2 ** 19 };
 
-/** Undefined if a getter throws, or the value is nested too deeply. Remembering each object would be slow. */
-export const traceOf = (value: unknown): Trace | undefined =>
-  orUndefined(() => new Tracer(true).add(value, 0)) ?? orUndefined(() => new Tracer(false).add(value, 0));
+/** Undefined if a getter throws, or the value is nested too deeply. */
+export const traceOf = (value: unknown): Trace | undefined => orUndefined(() => new Tracer().add(value, 0));
 
 export function hasTrace(value: unknown, trace: Trace): boolean {
   const now = traceOf(value);
@@ -19,9 +18,8 @@ export function hasTrace(value: unknown, trace: Trace): boolean {
 class Tracer {
   readonly #trace: unknown[] = [];
   #visited: Set<object> | undefined;
-
   /** In a tree, only instances can recur. */
-  constructor(readonly isTree: boolean) {}
+  #isTree = true;
 
   add(value: unknown, depth: number): Trace {
     const trace = this.#trace;
@@ -29,10 +27,10 @@ class Tracer {
       trace.push(value);
       return trace;
     }
-    if (this.isTree && depth > TREE_DEPTH) throw new RangeError('the value is no tree');
+    if (depth > TREE.depth || trace.length > TREE.length) this.#isTree = false;
     const prototype: unknown = Object.getPrototypeOf(value);
     const isPlain = prototype === Object.prototype || Array.isArray(value);
-    if ((!isPlain || !this.isTree) && this.#recurs(value)) trace.push(value);
+    if ((!isPlain || !this.#isTree) && this.#recurs(value)) trace.push(value);
     else if (Array.isArray(value)) for (let i = 0; i < value.length; i++) this.add(value[i], depth + 1);
     else if (isPlain) this.#addFields(value as Fields, depth);
     else this.#addInstance(value, depth);
