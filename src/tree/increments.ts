@@ -1,8 +1,7 @@
 import type Long from 'long';
 import { CreateFlag, Err, Op, Perms } from '../base/model/codes.ts';
-import { keyOf, turnOf } from '../base/model/map-keys.ts';
 import { NUMBER_FORMATS, type NumberFormat } from '../base/model/number-formats.ts';
-import { deadlineIn, EXPIRY_PREFIX, TURNS } from '../base/model/recipe-names.ts';
+import { deadlineIn, EXPIRY_PREFIX } from '../base/model/recipe-names.ts';
 import type { Acl, CreateRequest, MultiOp, TxnBody } from '../base/model/records.ts';
 import { type Octets, octetsFromText } from '../base/util/bytes.ts';
 import type { MultiParts } from './multi-parts.ts';
@@ -11,6 +10,7 @@ import { inner, parentOf } from './paths.ts';
 import type { PendingTree } from './pending-tree.ts';
 import type { Count } from './sections.ts';
 import { MTIME, MZXID, numberAt } from './store/row.ts';
+import { CHILDREN_PER_LOOKUP, GIVE_WAY, type QueueFinder, type WaitQueues } from './wait-queues.ts';
 
 /*
  * The leader computes the writes of an increment (docs/internals/protocol/transactions.md#increments), but only in the
@@ -28,13 +28,8 @@ export interface IncrementTerms {
   readonly insists: boolean;
 }
 
-/** The error of an increment that would starve the sessions in a wait queue. */
-export const GIVE_WAY: number = Err.throttledOp;
-
 /** An upper bound on what an operation or an ACL entry takes besides its texts, in bytes. */
 const OVERHEAD = 48;
-/** Listing this many children of a `.map` znode takes as long as an increment's lookups among them. */
-const CHILDREN_PER_LOOKUP = 4;
 
 export const textOfTerms = ({ format, expiry, keepsExpiry, insists }: IncrementTerms): string =>
   `${format.name} ${expiry ?? ''} ${keepsExpiry ? 'keep' : ''} ${insists ? 'insist' : ''}`;
@@ -51,6 +46,7 @@ function termsIn(text: string): IncrementTerms | undefined {
 export interface IncrementContext {
   readonly parts: MultiParts;
   readonly pending: PendingTree;
+  readonly queues: QueueFinder;
   readonly session: Long;
   readonly zxid: Long;
   /** The leader's wall clock, in ms. */
@@ -68,8 +64,6 @@ export class Increments {
   readonly #out: Outstanding;
   readonly #home: string;
   readonly #entries: string;
-  readonly #isCommonQueueOccupied: boolean;
-  readonly #mayHaveQueues: boolean;
   readonly #mayHaveExpiries: boolean;
   readonly #aclBytes: number;
   #terms: IncrementTerms | undefined;
@@ -80,19 +74,17 @@ export class Increments {
     private readonly marker: string,
     private readonly sentinel: CreateRequest,
     count: number,
+    private readonly queues: WaitQueues | undefined,
     private readonly txns: TxnBody[],
   ) {
     const out = (this.#out = context.parts.out);
     const home = inner(sentinel.path);
     const names =
       out.find(home)!.children > CHILDREN_PER_LOOKUP * count ? undefined : context.pending.getChildren(sentinel.path);
-    const mayHave = (prefix: string): boolean => names?.some((name) => name.startsWith(prefix)) ?? true;
     this.#context = context;
     this.#home = home;
     this.#entries = `${parentOf(sentinel.path)}/`;
-    this.#mayHaveQueues = mayHave(TURNS);
-    this.#mayHaveExpiries = mayHave(EXPIRY_PREFIX);
-    this.#isCommonQueueOccupied = this.#mayHaveQueues && this.#isOccupied('');
+    this.#mayHaveExpiries = names?.some((name) => name.startsWith(EXPIRY_PREFIX)) ?? true;
     this.#aclBytes = (sentinel.acl ?? []).reduce((sum, { scheme, id }) => sum + sizeOf(scheme + id), 0);
   }
 
@@ -104,8 +96,8 @@ export class Increments {
     const out = this.#out;
     const terms = text === '' ? this.#terms : (this.#terms = termsIn(text));
     if (terms === undefined) return { err: Err.badArguments };
-    if (!terms.insists && this.#mustGiveWay(name)) return { err: GIVE_WAY };
     const path = name === '' ? this.sentinel.path : this.#entries + name;
+    if (!terms.insists && this.queues?.isAwaited(path)) return { err: GIVE_WAY };
     if (path === this.marker) return { err: Err.badArguments };
     const entry = out.find(inner(path));
     if (entry !== null && !this.#mayReveal(entry)) return { err: Err.noAuth };
@@ -151,14 +143,6 @@ export class Increments {
     for (const txn of writes) if (txn.type === Op.error) return txn.err;
     for (const txn of writes) this.txns.push(txn);
     return Err.ok;
-  }
-
-  #mustGiveWay(name: string): boolean {
-    return this.#isCommonQueueOccupied || (this.#mayHaveQueues && this.#isOccupied(turnOf(keyOf(name) ?? '')));
-  }
-
-  #isOccupied(turn: string): boolean {
-    return (this.#out.find(`${this.#home}/${TURNS}${turn}`)?.children ?? 0) > 0;
   }
 
   /** The value is returned in the marker, so whoever can read the marker must be able to read the znode too. */

@@ -4,6 +4,7 @@ import type { MultiOp, TxnBody } from '../base/model/records.ts';
 import type { GrowthLimit } from './growth-limit.ts';
 import type { Outstanding } from './outstanding.ts';
 import type { ProposedUsage } from './proposed-usage.ts';
+import { GIVE_WAY } from './wait-queues.ts';
 
 /**
  * Prepares the parts of a multi, all or none. A failed multi is a transaction too: the parts before the failure stay,
@@ -25,12 +26,19 @@ export class MultiParts {
     private readonly prepareOne: (op: MultiOp) => TxnBody,
   ) {}
 
-  all(ops: readonly MultiOp[], session: Long): TxnBody[] {
+  /** The part at `awaited` gives way, unless an earlier one fails, such as the marker of a multi that is repeated. */
+  all(ops: readonly MultiOp[], session: Long, awaited = -1): TxnBody[] {
     const txns: TxnBody[] = [];
     this.begin();
-    for (const op of ops) txns.push(this.next(op, txns.length));
+    for (const op of ops)
+      txns.push(txns.length === awaited && !this.hasFailed ? this.#giveWay() : this.next(op, txns.length));
     this.end(txns, session);
     return txns;
+  }
+
+  #giveWay(): TxnBody {
+    this.discard();
+    return { type: Op.error, err: GIVE_WAY };
   }
 
   begin(): void {

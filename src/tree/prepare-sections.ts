@@ -5,7 +5,15 @@ import type { Octets } from '../base/util/bytes.ts';
 import { type IncrementContext, Increments } from './increments.ts';
 import type { MultiParts } from './multi-parts.ts';
 import { PreparedSetData } from './prepared-txn.ts';
-import { type Count, FIELDS, type SectionRefusal, type Sections, SKIPPED, textOfVerdict } from './sections.ts';
+import {
+  type Count,
+  FIELDS,
+  givesWay,
+  type SectionRefusal,
+  type Sections,
+  SKIPPED,
+  textOfVerdict,
+} from './sections.ts';
 
 /** Prepares the head of a multi, and then each section and increment as if it were a multi of its own (sections.ts). */
 export function prepareSections(context: IncrementContext, ops: readonly MultiOp[], sections: Sections): TxnBody[] {
@@ -14,9 +22,13 @@ export function prepareSections(context: IncrementContext, ops: readonly MultiOp
   const txns = parts.all(ops.slice(0, sentinel ? headLength - 1 : headLength), session);
   if (parts.hasFailed) return ops.map((_, i) => txns[i] ?? { type: Op.error, err: Err.runtimeInconsistency });
   if (sentinel) txns.push(SKIPPED);
+  const isYielding = givesWay(ops);
+  const count = lengths.length + fields.length / FIELDS;
+  const queues = isYielding || sentinel ? context.queues.beside(ops[0].path, count) : undefined;
   const refusals: SectionRefusal[] = [];
   for (let section = 0; section < lengths.length; section++) {
-    const own = parts.all(ops.slice(txns.length, txns.length + lengths[section]), session);
+    const given = ops.slice(txns.length, txns.length + lengths[section]);
+    const own = parts.all(given, session, isYielding ? queues?.firstAwaited(given) : undefined);
     if (parts.hasFailed) {
       const operation = own.findIndex(({ type }) => type === Op.error);
       refusals.push({ section, operation, err: (own[operation] as ErrorTxn).err });
@@ -25,7 +37,7 @@ export function prepareSections(context: IncrementContext, ops: readonly MultiOp
   }
   const counts: Count[] = [];
   if (sentinel) {
-    const increments = new Increments(context, ops[0].path, sentinel, fields.length / FIELDS, txns);
+    const increments = new Increments(context, ops[0].path, sentinel, fields.length / FIELDS, queues, txns);
     for (let at = 0; at < fields.length; at += FIELDS)
       counts.push(increments.prepare(fields[at], fields[at + 1], fields[at + 2]));
   }

@@ -48,7 +48,7 @@ import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, Prepar
 import { type ProcedureCall, parseCall } from './procedure-call.ts';
 import { type ProcedureRunner, prepareCall } from './procedure-runner.ts';
 import { ProposedUsage, QUOTA_SLACK } from './proposed-usage.ts';
-import { sectionsOf } from './sections.ts';
+import { givesWay, sectionsOf } from './sections.ts';
 import {
   AVERSION,
   CVERSION,
@@ -67,6 +67,7 @@ import {
   VERSION,
 } from './store/row.ts';
 import type { ZnodeTree } from './tree.ts';
+import { QueueFinder } from './wait-queues.ts';
 
 /*
  * The leader's first step for a write: turning a request into a transaction. A *request* is conditional, such as "set
@@ -153,6 +154,7 @@ export class Preparer {
   readonly #procedures: ProcedureRunner | null;
   readonly #reconfigure: Reconfigure | null;
   readonly #pending: PendingTree;
+  readonly #queues: QueueFinder;
   readonly #parts: MultiParts;
   /**
    * Sessions whose state will differ from the tree's. `#sessionQueue` holds the same in the order
@@ -187,6 +189,7 @@ export class Preparer {
     this.#out = new Outstanding(tree, this.#digest);
     this.#limit = options.budget ? new GrowthLimit(tree, this.#out, options.budget) : null;
     this.#pending = new PendingTree(tree, this.#out);
+    this.#queues = new QueueFinder(this.#out, this.#pending);
     const preparePart = (op: MultiOp): TxnBody => this.#multiPart(op) ?? { type: Op.error, err: this.#err };
     this.#parts = new MultiParts(this.#out, this.#usage, this.#limit, preparePart);
     this.#zxid = this.#session = tree.lastZxid;
@@ -540,13 +543,16 @@ export class Preparer {
     )
       return { type: Op.multi, txns: prepareSections(this.#context(), ops, sections) };
     const call = this.#procedures === null || ops.length === 0 ? null : parseCall(record);
-    return { type: Op.multi, txns: call === null ? this.#parts.all(ops, this.#session) : this.#call(call) };
+    if (call !== null) return { type: Op.multi, txns: this.#call(call) };
+    const awaited = givesWay(ops) ? this.#queues.beside(ops[0].path, ops.length - 1)?.firstAwaited(ops) : undefined;
+    return { type: Op.multi, txns: this.#parts.all(ops, this.#session, awaited) };
   }
 
   #context(): IncrementContext {
     return {
       parts: this.#parts,
       pending: this.#pending,
+      queues: this.#queues,
       session: this.#session,
       zxid: this.#zxid,
       time: this.#time,

@@ -16,6 +16,8 @@ import { inner, parentOf } from './paths.ts';
  */
 
 const MANIFEST = 'zab-ensemble sections ';
+/** To a leader of 0.8.0 this is the sign of the first length. */
+const GIVING_WAY = `${MANIFEST}+`;
 const INCREMENTS = 'zab-ensemble increments';
 const COUNTS = ' counted ';
 const REFUSALS = ' refused ';
@@ -55,7 +57,18 @@ export interface Verdict {
 export const SKIPPED: CheckTxn = Object.freeze({ type: Op.check, path: '/', version: 0 });
 
 /** The sections are the last operations of the multi. Those before them are its *head*, on which all depend. */
-export const manifestOf = (lengths: readonly number[]): string => MANIFEST + lengths.join();
+export const manifestOf = (lengths: readonly number[], isGivingWay = false): string =>
+  (isGivingWay && lengths.length > 0 ? GIVING_WAY : MANIFEST) + lengths.join();
+
+/** The data of a marker without a manifest, if the multi gives way. A marker that grew could be refused for space. */
+export const GIVES_WAY = '';
+
+const isMarkerWrite = (op: MultiOp | undefined): op is Extract<MultiOp, { op: typeof Op.setData }> =>
+  op?.op === Op.setData && op.version !== -1 && op.path.startsWith(MARKER_PREFIX, op.path.lastIndexOf('/') + 1);
+
+/** Whether a multi, or each of its sections, asks to be refused if it would pass a waiting session (wait-queues.ts). */
+export const givesWay = ([first]: readonly MultiOp[]): boolean =>
+  isMarkerWrite(first) && (first.data === GIVES_WAY || first.data?.startsWith(GIVING_WAY) === true);
 
 /** The data of a sentinel. */
 export const textOfIncrements = (fields: readonly string[]): string => `${INCREMENTS}/${fields.join('/')}`;
@@ -63,9 +76,8 @@ export const textOfIncrements = (fields: readonly string[]): string => `${INCREM
 /** Null for an ordinary multi, and if the verdict might exceed `room` bytes. */
 export function sectionsOf(ops: readonly MultiOp[], room: number): Sections | null {
   const [first] = ops;
-  if (first?.op !== Op.setData || first.version === -1 || !first.data?.startsWith(MANIFEST)) return null;
+  if (!isMarkerWrite(first) || !first.data?.startsWith(MANIFEST)) return null;
   const { path, data } = first;
-  if (!path.startsWith(MARKER_PREFIX, path.lastIndexOf('/') + 1)) return null;
   const lengths = data
     .slice(MANIFEST.length)
     .split(',', MAX_SECTIONS + 1)

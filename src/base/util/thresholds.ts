@@ -228,4 +228,6 @@ export const THRESHOLDS = {
   recipeSliceItems: 50,
   /** Slices that the recipes of a session run in one turn of the event loop. */
   recipeSlices: 32,
+  /** How long the functions of updates and transactions run for one batch, in ms. */
+  recipeBatchTime: 20,
 };

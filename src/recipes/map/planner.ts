@@ -4,9 +4,12 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { SteadyMap } from '../../base/util/steady-map.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { ownQueueOf } from '../../tree/wait-queues.ts';
 import { type PlannedSteps, planSteps } from '../queues/transacted.ts';
+import { oneIn } from '../runtime/clock-scope.ts';
 import type { Fence } from '../runtime/fence.ts';
 import { hasCode, retried, synced } from '../runtime/retry.ts';
+import { BatchTime, isBatchOver } from '../runtime/writer/batch-time.ts';
 import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { withIncrements } from '../runtime/writer/increments.ts';
@@ -47,7 +50,7 @@ import { type JudgedWrite, LateJudge } from './late-writes.ts';
  * its own. Related transactions thus share a round without conflicts, and unrelated ones do not wait for each other.
  *
  * After a conflict a lane takes turns for the key at fault. That cannot protect one that keeps losing at different keys,
- * so it then queues for the whole map, and other transactions let it pass.
+ * so it then queues for the whole map, and other writes let it pass.
  */
 
 /** After this many conflicts, one at yet another key makes a transaction queue for the whole map. */
@@ -95,6 +98,7 @@ export class MapPlanner implements Planner<MapCall, void> {
   readonly source: () => Session | KeptSession;
   readonly #writer: Writer<MapCall>;
   readonly #parts: MapParts<unknown, never>;
+  readonly #time: BatchTime;
   /** By path: the last pending transaction that writes the znode. */
   readonly #lastWriters = new SteadyMap<string, MapCall>();
 
@@ -105,12 +109,16 @@ export class MapPlanner implements Planner<MapCall, void> {
     this.source = parts.source;
     this.#writer = writer;
     this.#parts = parts;
+    this.#time = oneIn(parts.contents.time.scope, BatchTime);
   }
 
-  turnsOf({ write: { key, footprint }, givesWay }: MapCall): string[] {
+  turnsOf({ write: { key, footprint } }: MapCall): string[] {
+    return key === undefined ? (footprint?.turns ?? []) : [this.#parts.layout.queueOf(String(key))];
+  }
+
+  queuesAt(path: string): string[] {
     const { layout } = this.#parts;
-    if (key === undefined) return footprint?.turns ?? [];
-    return givesWay ? [layout.queueOf(String(key)), layout.queueOf()] : [layout.queueOf(String(key))];
+    return [ownQueueOf(layout.internal, path) ?? [], layout.queueOf()].flat();
   }
 
   pathsOf({ write: { key, written, footprint } }: MapCall): readonly string[] {
@@ -144,8 +152,7 @@ export class MapPlanner implements Planner<MapCall, void> {
   }
 
   async #planReading(round: Round<MapCall>): Promise<Next<MapCall>> {
-    const { lateDeadlines } = this.#parts.contents;
-    if (lateDeadlines.needsReading) await lateDeadlines.read(round.session, round.signal);
+    for (let wait = this.#readiness(round); wait; wait = this.#time.pause && this.#readiness(round)) await wait;
     const intake = this.#writer.lanes.get(undefined);
     const prepared = this.#prepare(round);
     if (intake?.round === round) {
@@ -177,8 +184,7 @@ export class MapPlanner implements Planner<MapCall, void> {
     const isJudged = round.calls.every(({ late, write }) => late === undefined || write.hasSynced);
     for (const { write } of round.calls) write.hasSynced = true;
     await this.#catchUp(round, before.attempt);
-    const { lateDeadlines } = this.#parts.contents;
-    if (lateDeadlines.needsReading) await lateDeadlines.read(round.session, round.signal);
+    for (let wait = this.#readiness(round); wait; wait = this.#time.pause && this.#readiness(round)) await wait;
     if (isJudged && before.calls.length === round.calls.length && [...drafts.values()].every(({ isValid }) => isValid))
       return this.#planOf(round, before, true);
     const prepared = this.#prepare(round);
@@ -190,8 +196,17 @@ export class MapPlanner implements Planner<MapCall, void> {
       : this.#conflict(prepared.calls);
   }
 
+  /** What the functions of a round must wait for first, if anything. */
+  #readiness({ session, signal }: Round<MapCall>): Promise<void> | undefined {
+    const { lateDeadlines } = this.#parts.contents;
+    const read = (): Promise<void> | undefined =>
+      lateDeadlines.needsReading ? lateDeadlines.read(session, signal) : undefined;
+    return this.#time.pause?.then(read) ?? read();
+  }
+
   /** Runs the functions without yielding. */
   #prepare(round: Round<MapCall>): Prepared {
+    const begun = this.clock.now();
     const attempt = new Attempt(round.session);
     const judge = round.calls.some(({ late }) => late !== undefined) ? new LateJudge(attempt) : undefined;
     const included = new Set<MapCall>();
@@ -212,8 +227,10 @@ export class MapPlanner implements Planner<MapCall, void> {
         attempt.discardCall();
         stalled.add(call.key);
       }
+      if (isBatchOver(this.clock.now() - begun)) break;
     }
     const calls = (round.calls = [...included]);
+    if (isBatchOver(this.#time.spendSince(begun)) && round.isOptimistic) releaseOthers(round);
     const groups = attempt.finish(calls, calls[0]?.write.sparesExpired);
     return { attempt, calls, groups, incarnation: attempt.drafts.get(this.#parts)?.incarnation };
   }
@@ -308,17 +325,18 @@ export class MapPlanner implements Planner<MapCall, void> {
     return isOutdated ? this.#conflict(prepared.calls, error.path) : this.#planOf(round, prepared, true);
   }
 
-  /** Chooses where the transactions that have read the znode at `path` take their turns. */
+  /** Chooses where the calls that have read the znode at `path` take their turns. */
   #conflict(calls: readonly MapCall[], path = ''): typeof CONFLICT {
     const { layout } = this.#parts;
     for (const { write } of calls) write.conflicts = (write.conflicts ?? 0) + 1;
-    for (const lane of new Set(
-      calls.flatMap(({ key, write }) => (write.footprint && this.#writer.lanes.get(key)) ?? []),
-    )) {
-      const turn = lane
-        .items()
-        .map(({ write }) => write.footprint?.used.get(path))
-        .find(Boolean);
+    const turnOf = ({ write: { key, footprint } }: MapCall): string | undefined => {
+      if (footprint !== undefined || typeof key !== 'string') return footprint?.used.get(path);
+      // The deletions of other keys give way only at the counter.
+      return path === layout.entryOf(key) || path === layout.counterOf(key) ? this.queuesAt(path)[0] : undefined;
+    };
+    const concerned = calls.filter((call) => call.write.footprint !== undefined || turnOf(call) !== undefined);
+    for (const lane of new Set(concerned.flatMap(({ key }) => this.#writer.lanes.get(key) ?? []))) {
+      const turn = lane.items().values().map(turnOf).find(Boolean);
       const isStarving = (lane.first?.write.conflicts ?? 0) > MAX_CONFLICTS && turn !== lane.turn;
       lane.turn = isStarving ? layout.queueOf() : (turn ?? lane.turn);
     }
@@ -357,6 +375,12 @@ export class MapPlanner implements Planner<MapCall, void> {
           if (!skipsClosed || !parts.closing.aborted) throw error;
         });
   }
+}
+
+/** The lanes that a batch had no time for go on without it. They would otherwise stay behind a lane that has a backlog. */
+function releaseOthers(round: Round<MapCall>): void {
+  const served = new Set(round.calls.map(({ key }) => key));
+  for (const lane of round.lanes) if (!served.has(lane.key)) round.release(lane);
 }
 
 const isOnQueue = ({ queues }: MapSection, operation: MultiOperation | undefined): boolean =>

@@ -13,6 +13,7 @@ import {
 } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { asLibrary } from '../../client/session/repeatable.ts';
+import { MultiError } from '../../client/session/results.ts';
 import { onAbort } from '../../io/async/abort.ts';
 
 /* The one rule for the requests of all recipes: a transient error never ends a call, a watch or a cleanup. */
@@ -24,8 +25,9 @@ const LONGEST_PAUSE = 1000;
 export const hasCode = (error: unknown, ...codes: readonly ErrorCode[]): boolean =>
   error instanceof ZabError && codes.includes(error.code);
 
-/** Whether the same request can succeed later in the same session. */
-export const isTransient = (error: unknown): boolean => hasCode(error, 'CONNECTION_LOSS', 'OVERLOADED', 'THROTTLED_OP');
+/** Whether the same request can succeed later in the same session. A part of a multi is throttled only to give way. */
+export const isTransient = (error: unknown): boolean =>
+  hasCode(error, 'CONNECTION_LOSS', 'OVERLOADED', 'THROTTLED_OP') && !(error instanceof MultiError);
 
 /** Whether a failed request might have been applied. */
 export const isUnknown = (error: unknown): boolean => error instanceof ZabError && error.outcome === 'unknown';

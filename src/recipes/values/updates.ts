@@ -3,8 +3,10 @@ import type { Session } from '../../api/session.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { oneIn } from '../runtime/clock-scope.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
+import { BatchTime, isBatchOver } from '../runtime/writer/batch-time.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { IncrementOf, withIncrements } from '../runtime/writer/increments.ts';
 import { judge } from '../runtime/writer/late-writes.ts';
@@ -73,6 +75,10 @@ class Updates implements Planner<Call, Snapshot> {
     return [queueUnder(this.path)];
   }
 
+  queuesAt(): string[] {
+    return this.turnsOf();
+  }
+
   pathsOf(): string[] {
     return [this.path];
   }
@@ -119,12 +125,19 @@ class Updates implements Planner<Call, Snapshot> {
     const steps: { readonly call: Call; readonly data?: Data }[] = [];
     let firstWait: number | undefined;
     let lastWriter: Call | undefined;
+    const time = oneIn({ session: this.source(), clock }, BatchTime);
+    let spent = 0;
     for (const call of all) {
+      if (steps.length > 0 && isBatchOver(spent)) break;
       if (steps.length > 0 && firstWait !== undefined && clock.now() - firstWait >= BATCH_TIMEOUT) break;
       const before = steps.at(-1)?.data;
+      while (time.pause !== undefined) await time.pause;
+      // A set has no function, and reading the clock would add a tenth to its time.
+      const begun = typeof call.write.change === 'function' ? clock.now() : undefined;
       let result = call.isOver
         ? undefined
         : (this.#refusalOf(call, session, found, lastWriter) ?? call.write.apply(before ?? found?.data ?? null));
+      if (begun !== undefined) spent += time.spendSince(begun);
       if (result !== undefined && 'later' in result) {
         firstWait ??= clock.now();
         result = await this.#inTime(call, result.later);

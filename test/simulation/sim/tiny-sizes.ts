@@ -93,6 +93,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   clientKeptBytes: [0],
   recipeSliceItems: [1, 3],
   recipeSlices: [1, 2],
+  recipeBatchTime: [0],
 };
 
 /**

@@ -7,7 +7,7 @@ import { compareZxid } from '../../../base/model/zxid.ts';
 import { announced } from '../../../client/session/announcements.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { MultiError } from '../../../client/session/results.ts';
-import { manifestOf, type Verdict, verdictIn } from '../../../tree/sections.ts';
+import { GIVES_WAY, manifestOf, type Verdict, verdictIn } from '../../../tree/sections.ts';
 import { checkFence, type Fence, guardError, guardsOf } from '../fence.ts';
 import { confirming } from '../lease.ts';
 import { isRefusal, isTransient, readNow, sentOnce } from '../retry.ts';
@@ -27,6 +27,8 @@ export interface Conditions extends SendOptions {
   readonly sections?: readonly number[];
   /** The number of increments in the operation before the sections. */
   readonly increments?: number | undefined;
+  /** Whether the leader is to refuse what would pass a session that waits for its turn. */
+  readonly givesWay?: boolean;
   /** The path of the claim to announce. */
   readonly payer?: string;
   /** Gets the zxid of the transaction, which after a lost reply takes a read and can stay unknown. */
@@ -88,11 +90,12 @@ async function execute(
   session: Session,
   marker: Marker,
   operations: readonly MultiOperation[],
-  { signal, fences = [], sections = [], increments = 0, verify, sending, payer, applied }: Conditions,
+  { signal, fences = [], sections = [], increments = 0, givesWay, verify, sending, payer, applied }: Conditions,
 ): Promise<Verdict> {
   const guards = guardsOf(fences);
-  const manifest = sections.length > 1 || increments > 0 ? manifestOf(sections) : null;
-  const count: MultiOperation = { type: 'setData', path: marker.path, data: manifest, version: marker.version };
+  const manifest = sections.length > 1 || increments > 0 ? manifestOf(sections, givesWay) : null;
+  const note = manifest ?? (givesWay ? GIVES_WAY : null);
+  const count: MultiOperation = { type: 'setData', path: marker.path, data: note, version: marker.version };
   /** The result of `count`, unless its reply was lost. */
   let counted: MultiResult | undefined;
   let isLost = false;

@@ -83,7 +83,7 @@ export function withIncrements<Call extends WriteCall>(
   const fields: string[] = [];
   let last: IncrementTerms | undefined;
   for (const { calls, name, amounts, terms } of increments) {
-    const insists = calls[0].givesWay;
+    const { insists } = calls[0];
     const { format, expiry, keepsExpiry } = terms;
     const isSame =
       last?.format === format && last.expiry === expiry && last.keepsExpiry === keepsExpiry && last.insists === insists;

@@ -3,6 +3,7 @@ import type { Session } from '../../../api/session.ts';
 import { isUnusable } from '../../../client/kept/session-state.ts';
 import { MultiError } from '../../../client/session/results.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
+import { GIVE_WAY } from '../../../tree/wait-queues.ts';
 import { checkFence } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { hasCode, isRefusal, synced } from '../retry.ts';
@@ -24,7 +25,7 @@ import { occupiedQueues, WriteTurn } from './write-turn.ts';
  * - A retry reads again. After a conflict the round syncs and asks for a new plan, and never resends the old one.
  */
 
-/** The most calls in one transaction. Their functions run without yielding. */
+/** The most calls in one transaction. */
 const MAX_CALLS = 4096;
 
 /** The part of a recipe that plans its writes. `State` is what it reads first. */
@@ -35,6 +36,8 @@ export interface Planner<Call extends WriteCall, State = unknown> extends Transa
   source(): Session | KeptSession;
   /** The wait queues of the sessions that contend for what a call reads. */
   turnsOf?(call: Call): readonly string[];
+  /** The wait queues that a write of a znode can pass. Without this, the leader lets every write pass. */
+  queuesAt?(path: string): readonly string[];
   /** The znodes that an applied call has written, as far as its work might later replace them. */
   pathsOf?(call: Call): readonly string[];
   /** A blind round reads only after a sync. */
@@ -133,6 +136,7 @@ export class Round<Call extends WriteCall> {
     const read = async (): Promise<unknown> => this.#planner.read?.(this);
     this.calls = [];
     const queue = this.isBlind || this.isOptimistic ? undefined : (lane.turn ??= this.#turnsOf(lane.first)[0]);
+    if (!this.isOptimistic && lane.first?.insists) await this.#letPass(lane.first, queue);
     if (queue !== undefined) {
       const write = async (state: unknown, sending: () => void): Promise<Retry> => {
         this.#sending = sending;
@@ -143,8 +147,6 @@ export class Round<Call extends WriteCall> {
       };
       return compareAndSet(session, { queue, signal, read, write });
     }
-    if (this.isBlind && !this.isOptimistic && lane.first?.givesWay)
-      for (const each of this.#turnsOf(lane.first)) await new WriteTurn(session, each).letPass(signal);
     if (this.isOptimistic && !this.isBlind)
       await this.giveWay([...this.lanes].map(({ first }) => first).filter((call) => call !== undefined));
     if (this.lanes.size === 0) return;
@@ -179,6 +181,12 @@ export class Round<Call extends WriteCall> {
   /** Lets a lane go on without this round, which must not send any of its calls. */
   release(lane: Lane<Call>): void {
     if (this.lanes.delete(lane)) this.#host.release(lane);
+  }
+
+  /** Waits for the sessions that a call would have passed, except in the queue that it is about to join. */
+  async #letPass(call: Call, own: string | undefined): Promise<void> {
+    for (const queue of this.#planner.queuesAt!(call.awaited ?? this.#planner.pathsOf!(call)[0]))
+      if (queue !== own) await new WriteTurn(this.session, queue).letPass(this.signal);
   }
 
   #turnsOf(call: Call | undefined): readonly string[] {
@@ -231,7 +239,9 @@ export class Round<Call extends WriteCall> {
     // The other answers can depend on a call that was cancelled during the planning.
     if (calls.some(({ isOver }) => isOver)) return undefined;
     if (operations.length > 0 || calls.some(({ fence }) => fence !== undefined)) {
-      const transaction = new PlanTransaction(this.session, this.#planner, plan, this.#sending);
+      const takesNoTurn = this.isBlind || this.isOptimistic;
+      const givesWay = takesNoTurn && this.#planner.queuesAt !== undefined && !calls[0].insists;
+      const transaction = new PlanTransaction(this.session, this.#planner, plan, { givesWay, sent: this.#sending });
       try {
         await transaction.outcome;
         recordCalls(this.#planner, this.session, calls, transaction.zxid);
@@ -243,11 +253,11 @@ export class Round<Call extends WriteCall> {
             error,
           );
         if (transaction.isAborted || calls.some((call) => hasBecomeLate(this.#planner, call))) return undefined;
-        if (!isRefusal(error) || plan.refused === undefined) throw error;
-        return plan.refused(
-          error,
-          error instanceof MultiError ? operations[error.results.findIndex(Boolean)] : undefined,
-        );
+        if (!isRefusal(error)) throw error;
+        const failed = error instanceof MultiError ? operations[error.results.findIndex(Boolean)] : undefined;
+        if (failed !== undefined && error.number === GIVE_WAY) return retryAll(calls, 'overtaking', failed.path);
+        if (plan.refused === undefined) throw error;
+        return plan.refused(error, failed);
       }
       if (transaction.leftOut.length > 0) return this.#settlePartly(plan, transaction);
     }
@@ -261,7 +271,7 @@ export class Round<Call extends WriteCall> {
   #settlePartly(plan: Plan<Call>, { leftOut, refusals }: PlanTransaction<Call>): Next<Call> | Promise<Next<Call>> {
     for (const call of plan.calls) if (call.mayBeApplied) call.settle();
     this.calls = plan.calls.filter(({ mayBeApplied }) => !mayBeApplied);
-    for (const { calls, reason } of leftOut) retryAll(calls, reason);
+    for (const { calls, reason, path } of leftOut) retryAll(calls, reason, path);
     return plan.partlyRefused?.(refusals.filter(({ err }) => CONFLICTS.includes(err)));
   }
 
@@ -293,8 +303,8 @@ export class Round<Call extends WriteCall> {
   }
 }
 
-function retryAll(calls: readonly WriteCall[], reason: RetryReason): undefined {
-  for (const call of calls) call.retry(reason);
+function retryAll(calls: readonly WriteCall[], reason: RetryReason, path?: string): undefined {
+  for (const call of calls) call.retry(reason, path);
 }
 
 /** Whether a call that was refused for space can be repeated on the account of its job. */

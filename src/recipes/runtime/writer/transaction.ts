@@ -7,8 +7,8 @@ import { assert } from '../../../base/util/assert.ts';
 import { isLive } from '../../../client/kept/session-state.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
-import { GIVE_WAY } from '../../../tree/increments.ts';
 import type { Verdict } from '../../../tree/sections.ts';
+import { GIVE_WAY } from '../../../tree/wait-queues.ts';
 import { refusal } from '../errors.ts';
 import { isRefusal } from '../retry.ts';
 import { atMostOnce } from './at-most-once.ts';
@@ -49,12 +49,25 @@ export interface TransactionTerms {
   readonly judgesLateCalls?: boolean;
 }
 
+/** What a round says about one transaction. */
+export interface Sending {
+  readonly givesWay: boolean;
+  readonly sent: (() => void) | undefined;
+}
+
+/** Calls that were refused, why, and at which znode if they have operations. */
+interface LeftOut<Call> {
+  readonly calls: readonly Call[];
+  readonly reason: RetryReason;
+  readonly path?: string;
+}
+
 export class PlanTransaction<Call extends WriteCall> {
   /** Resolves when the transaction is applied, apart from {@link leftOut}. */
   readonly outcome: Promise<void>;
   refusals: readonly Refusal<Call>[] = [];
-  /** The calls of each section and increment that was refused, and why. */
-  readonly leftOut: { readonly calls: readonly Call[]; readonly reason: RetryReason }[] = [];
+  /** The calls of each section and increment that was refused. */
+  readonly leftOut: LeftOut<Call>[] = [];
   results: readonly MultiResult[] = [];
   /** Set once it is applied, if any of its calls belongs to work. */
   zxid: Long | undefined;
@@ -65,7 +78,7 @@ export class PlanTransaction<Call extends WriteCall> {
   #pendingCalls: number;
   #grace: TimerHandle | undefined;
 
-  constructor(session: Session, terms: TransactionTerms, plan: Plan<Call>, sent?: () => void) {
+  constructor(session: Session, terms: TransactionTerms, plan: Plan<Call>, sending: Sending) {
     for (const call of plan.calls) {
       assert(!call.isOver && !call.mayBeApplied, 'a call that might be applied cannot be sent again');
       call.enter(this, session);
@@ -73,7 +86,7 @@ export class PlanTransaction<Call extends WriteCall> {
     this.#session = session;
     this.#terms = terms;
     this.#pendingCalls = plan.calls.length;
-    this.outcome = this.#send(plan, sent);
+    this.outcome = this.#send(plan, sending);
   }
 
   get state(): TransactionState {
@@ -97,7 +110,7 @@ export class PlanTransaction<Call extends WriteCall> {
     else this.#grace = this.#terms.clock.setTimer(wait.deadline - wait.startedAt, abort);
   }
 
-  async #send(plan: Plan<Call>, sent?: () => void): Promise<void> {
+  async #send(plan: Plan<Call>, { givesWay, sent }: Sending): Promise<void> {
     const { calls, operations, incarnation, verify: verifyPlan, sections = [], fences: own = [] } = plan;
     const { clock, markers } = this.#terms;
     const { signal } = this.#abort;
@@ -123,7 +136,18 @@ export class PlanTransaction<Call extends WriteCall> {
     const applied = calls.some(({ works }) => works !== undefined)
       ? (zxid?: Long) => void (this.zxid = zxid)
       : undefined;
-    const conditions = { payer, signal, incarnation, fences, sections: lengths, increments, verify, sending, applied };
+    const conditions = {
+      payer,
+      signal,
+      incarnation,
+      fences,
+      sections: lengths,
+      increments,
+      givesWay,
+      verify,
+      sending,
+      applied,
+    };
     try {
       if (markers === undefined) this.results = await atMostOnce(this.#session, operations, conditions);
       else this.#accept(await exactlyOnce(this.#session, markers, operations, conditions), plan);
@@ -142,8 +166,10 @@ export class PlanTransaction<Call extends WriteCall> {
       failed: sections[section].operations[operation],
       err,
     }));
-    for (const { section, err } of this.refusals)
-      this.#leave(section.calls, CONFLICTS.includes(err) ? 'conflict' : 'suspect');
+    for (const { section, failed, err } of this.refusals) {
+      const reason = err === GIVE_WAY ? 'overtaking' : CONFLICTS.includes(err) ? 'conflict' : 'suspect';
+      this.#leave(section.calls, reason, failed.path);
+    }
     for (let at = 0; at < increments.length; at++) {
       const count = counts[at];
       if (typeof count === 'number') increments[at].computed(count);
@@ -152,8 +178,8 @@ export class PlanTransaction<Call extends WriteCall> {
   }
 
   /** These calls were certainly not applied. */
-  #leave(calls: readonly Call[], reason: RetryReason): void {
-    this.leftOut.push({ calls, reason });
+  #leave(calls: readonly Call[], reason: RetryReason, path?: string): void {
+    this.leftOut.push({ calls, reason, path });
     for (const call of calls) call.transaction = undefined;
   }
 

@@ -29,7 +29,7 @@ export type CallState = (typeof STATES)[number];
 const SUCCESSORS = {
   /** Its section has depended on an outdated read. The call moves only after `MAX_LOSSES` of these. */
   conflict: 'contended',
-  /** Its increment would have passed sessions that wait for their turns. */
+  /** It would have passed sessions that wait for their turns (tree/wait-queues.ts). */
   overtaking: 'contended',
   /** It might have caused a refusal that is no conflict. */
   suspect: 'alone',
@@ -100,6 +100,10 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   /** What the writer releases when the call has settled: its memory, and a shutdown that waits for it. */
   counted: PendingWrites | undefined;
   finished: (() => void) | undefined;
+  /** Set once it has been refused for `overtaking`. It then lets the waiting sessions pass, and insists. */
+  insists = false;
+  /** The znode at which that has happened, unless the call is an increment. */
+  awaited: string | undefined;
   #state: CallState;
   #isBlind: boolean;
   #losses = 0;
@@ -145,13 +149,9 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     return this.#state === 'alone' || this.#state === 'announced';
   }
 
-  /** Whether it is an increment that lets the waiting sessions pass and then insists, so that neither side starves. */
-  get givesWay(): boolean {
-    return this.#state !== 'shared' && this.write.addition !== undefined;
-  }
-
   /** Decides how the call is tried next. Only a round calls this. */
-  retry(reason: RetryReason): void {
+  retry(reason: RetryReason, path?: string): void {
+    if (reason === 'overtaking') [this.insists, this.awaited] = [true, path];
     if (reason === 'conflict' && ++this.#losses < MAX_LOSSES) return;
     if (reason === 'uncomputed' && this.write.addition === undefined) return;
     const next = SUCCESSORS[reason];

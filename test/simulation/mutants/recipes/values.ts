@@ -7,8 +7,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a transaction whose answer was lost is carried out twice',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: 'data: manifest, version: marker.version }',
-    replace: 'data: manifest }',
+    find: 'data: note, version: marker.version }',
+    replace: 'data: note }',
     seeds: 40,
   },
   {
