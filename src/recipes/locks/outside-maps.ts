@@ -4,7 +4,7 @@ import type { ZabError } from '../../base/model/errors.ts';
 import { MAP_INTERNALS } from '../../base/model/recipe-names.ts';
 import { internalsOf, nodeOf } from '../../client/session/internals.ts';
 import { depthProblem, outer, parentsOf } from '../../tree/paths.ts';
-import { OpenMaps } from '../map/memory-guards.ts';
+import { OpenMaps } from '../map/open-maps.ts';
 import { errorAt } from '../runtime/errors.ts';
 import { hasCode } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';

@@ -51,7 +51,8 @@ export interface Expiry extends Stamp, ExpirySighting, CountedExpiry {
 
 export interface ContentsListener<T> {
   wantsChanges(): boolean;
-  changed(change: MapChange<T>): void;
+  /** The values are in their stored form. */
+  changed(key: string, value: T | Binary<T> | undefined, previous: T | Binary<T> | undefined): void;
   unreadable(error: ZabError, key: string): void;
   /** The next deadline might have changed. */
   deadlinesChanged(): void;
@@ -339,6 +340,8 @@ export class Contents<T> {
         this.apply();
       }
     }
+    // Even the copies of an empty map add up.
+    if (this.memory.copies() > 1) this.memory.checkRoom(this.#layout.path, this.#entries.size);
   }
 
   /** Applies the collected changes now. */
@@ -480,10 +483,8 @@ export class Contents<T> {
     const last = wasSkipped ? this.#lastValues.get(key) : previous;
     if (stored === undefined && this.unreadable.has(key)) return void this.#lastValues.set(key, last);
     if (wasSkipped) this.#lastValues.delete(key);
-    if (listener?.wantsChanges() && (wasSkipped || previous !== undefined || stored !== undefined)) {
-      const change = { key, value: readable<T | undefined>(stored), previous: readable<T | undefined>(last) };
-      notices.push(() => listener.changed(change));
-    }
+    if (listener?.wantsChanges() && (wasSkipped || previous !== undefined || stored !== undefined))
+      notices.push(() => listener.changed(key, stored, last));
   }
 
   /** Makes reads find the value and the deadline that an entry has now. */

@@ -25,3 +25,6 @@ export function explained(error: unknown, layout: MapLayout, key: string | undef
       : error.message.split(error.path).join(path);
   return new ZabError(error.code, message, error.outcome, path, { cause: error });
 }
+
+export const closedError = (path: string): ZabError =>
+  new ZabError('ABORTED', `ABORTED: the map at ${path} was closed`, 'not-done', path);

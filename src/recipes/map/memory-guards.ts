@@ -1,44 +1,16 @@
 import { ZabError } from '../../base/model/errors.ts';
 import type { MemoryAccount, Size } from '../../base/util/memory-account.ts';
-import { SteadyMap } from '../../base/util/steady-map.ts';
 import { countTraffic } from '../../base/util/traffic.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { onAbort } from '../../io/async/abort.ts';
 
-/** The most maps of one path that a node or a session can have open. Each has its own copy, and decodes every write. */
-const MAX_COPIES = 100;
-const OPEN_ONCE = 'Open the map once and share it, or close each one after its use';
+/** The memory of a copy without its entries, and of a map that has a listener, in bytes. */
+const COPY_BYTES = 16 * 1024;
+const LISTENING_BYTES = 2048;
+const OPEN_ONCE = 'The map is already open. Open the map once and share it, or close each one after its use';
 
-/** Counts the maps of a node or a session that are open or loading, by path. */
-export class OpenMaps {
-  readonly #counts = new SteadyMap<string, number>();
-
-  /** Counts a map until `closing` is aborted, and returns how many its path has at any time. Throws OVERLOADED. */
-  add(path: string, closing: AbortSignal): () => number {
-    const copies = (): number => this.#counts.get(path) ?? 0;
-    if (copies() >= MAX_COPIES) {
-      const why = `the map was not opened, because it is already open ${MAX_COPIES} times, each with a copy of all entries`;
-      throw new ZabError('OVERLOADED', `OVERLOADED ${path}: ${why}. ${OPEN_ONCE}`, 'not-done', path);
-    }
-    this.#change(path, 1);
-    onAbort(closing, () => this.#change(path, -1));
-    return copies;
-  }
-
-  has(path: string): boolean {
-    return this.#counts.has(path);
-  }
-
-  #change(path: string, by: number): void {
-    const count = (this.#counts.get(path) ?? 0) + by;
-    if (count === 0) this.#counts.delete(path);
-    else this.#counts.set(path, count);
-  }
-}
-
-/** The estimated memory of one map's entries, which counts in its node's account while the map is open. */
+/** The estimated memory of one copy's entries, which counts in its node's account until the copy is closed. */
 export class MapMemory {
-  /** How many maps of the same path there are, including this one. */
+  /** How many copies of the same path there are, including this one. */
   copies = (): number => 1;
   readonly #size: Size = { data: 0, objects: 0 };
   #account: MemoryAccount | undefined;
@@ -64,18 +36,31 @@ export class MapMemory {
   /** Throws QUOTA_EXCEEDED if there is no memory to load more than the `entries` of the map at `path`. */
   checkRoom(path: string, entries: number): void {
     const copies = this.copies();
-    const all = { data: this.#size.data * copies, objects: this.#size.objects * copies };
-    if (!this.#account?.isLarge(all)) return;
+    const all = { data: this.#size.data * copies, objects: (COPY_BYTES + this.#size.objects) * copies };
+    if (this.#hasRoom(all)) return;
+    const why = `its decoded values do not fit into the memory of this process: it was nearly used up after ${entries} entries`;
+    throw notOpened(
+      path,
+      why,
+      copies > 1 ? OPEN_ONCE : 'Give the process more memory, or delete entries through a session',
+    );
+  }
+
+  /** Throws QUOTA_EXCEEDED if the `count` maps that listen to this copy leave no memory for another. */
+  checkRoomForListeners(path: string, count: number): void {
+    if (!this.#hasRoom({ data: 0, objects: LISTENING_BYTES * count }))
+      throw notOpened(
+        path,
+        `the memory of this process is nearly used up, and ${count} maps have listeners`,
+        OPEN_ONCE,
+      );
+  }
+
+  #hasRoom(taken: Size): boolean {
+    if (!this.#account?.isLarge(taken)) return true;
     // The newest values are in the young generation, which no reading counts and which can be half of a small heap.
     this.#collectIfTight();
-    if (!this.#account.memory?.isExhausted()) return;
-    const progress = `it was nearly used up after ${entries} entries`;
-    const why = `the map was not opened, because its decoded values do not fit into the memory of this process: ${progress}`;
-    const remedy =
-      copies > 1
-        ? `The map is already open. ${OPEN_ONCE}`
-        : 'Give the process more memory, or delete entries through a session';
-    throw new ZabError('QUOTA_EXCEEDED', `QUOTA_EXCEEDED ${path}: ${why}. ${remedy}`, 'not-done', path);
+    return !this.#account.memory?.isExhausted();
   }
 
   /** The budget learns what a map costs from a full collection. */
@@ -89,6 +74,14 @@ export class MapMemory {
     memory?.collect(memory.spare() / 4);
   }
 }
+
+const notOpened = (path: string, why: string, remedy: string): ZabError =>
+  new ZabError(
+    'QUOTA_EXCEEDED',
+    `QUOTA_EXCEEDED ${path}: the map was not opened, because ${why}. ${remedy}`,
+    'not-done',
+    path,
+  );
 
 /**
  * Throws QUOTA_EXCEEDED if a job must not add a key to the map at `path`. The leader admits any result that is smaller

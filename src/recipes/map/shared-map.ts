@@ -1,49 +1,42 @@
+import type { EventEmitter } from 'eventemitter3';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import { isThenable } from '../../base/validation/rules.ts';
 import { show } from '../../base/validation/values.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import type { WaitSubject } from '../../client/kept/wait.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
-import { stoppedError } from '../../client/session/calls.ts';
-import { internalsOf, nodeOf } from '../../client/session/internals.ts';
+import { nodeOf } from '../../client/session/internals.ts';
 import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { asLibrary, markWrites, repeatable } from '../../client/session/repeatable.ts';
-import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
-import { NodeMirror } from '../mirror/node-mirror.ts';
 import { withWaitOptions } from '../runtime/call.ts';
 import type { RecipeEvents } from '../runtime/events.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
-import { inSession } from '../runtime/in-session.ts';
 import { recipePath } from '../runtime/options.ts';
-import { synced } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
-import { timeOf } from '../runtime/time.ts';
-import { warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
-import { Writer } from '../runtime/writer/writer.ts';
 import { type Codec, checkedCodec } from '../values/codecs.ts';
 import { FunctionResult } from '../values/function-result.ts';
 import { updated } from '../values/revisions.ts';
 import type { Attempt } from './attempt.ts';
-import { Contents, type MapChange } from './contents.ts';
+import type { Contents, MapChange } from './contents.ts';
 import { DirectReads, running } from './direct-reads.ts';
 import { expiryOf, keepsExpiry, type MapParts, putOf, versionOf } from './draft.ts';
 import type { Put } from './entry-writes.ts';
+import { closedError } from './errors.ts';
 import { IncrementWrite } from './increment-write.ts';
-import { checkKey, MapLayout } from './layout.ts';
+import { checkKey } from './layout.ts';
 import { type MapListOptions, rangeOf } from './list-options.ts';
-import { checkRoomForResult, OpenMaps } from './memory-guards.ts';
-import type { MapCall, MapWrite } from './planner.ts';
-import { MapPlanner } from './planner.ts';
+import { type MapCopy, type MapSource, writesThrough } from './map-copy.ts';
+import { checkRoomForResult } from './memory-guards.ts';
+import { type CopyUse, OpenMaps } from './open-maps.ts';
+import type { MapWrite } from './planner.ts';
 import { PutAnswers } from './put-answers.ts';
-import { Sweeper } from './sweeper.ts';
 import {
   DraftTransaction,
   MAP_PARTS,
@@ -95,74 +88,44 @@ export interface SharedMapEvents<T> extends RecipeEvents {
 export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> implements AsyncDisposable {
   /** The parent of the entries. It need not exist. */
   readonly path: string;
-  readonly #source: () => Session | KeptSession;
-  readonly #mirror: TreeMirror;
+  readonly #maps: OpenMaps;
+  readonly #use: CopyUse<T, Input>;
+  readonly #copy: MapCopy<T, Input>;
   readonly #parts: MapParts<T, Input>;
   readonly #contents: Contents<T>;
-  readonly #writer: Writer<MapCall>;
-  readonly #sweeper: Sweeper<T, Input>;
   readonly #subject: WaitSubject;
   readonly #closing = new AbortController();
+  #closed: Promise<void> | undefined;
 
-  private constructor(given: EnsembleNode | Session | KeptSession, path: string, options: SharedMapOptions<T, Input>) {
+  private constructor(given: MapSource, maps: OpenMaps, use: CopyUse<T, Input>) {
     super(listenerErrorsOf(given));
-    const from = nodeOf(given) ?? given;
-    this.path = recipePath(path) || '/';
-    const codec = checkedCodec(options.codec);
-    const isNode = 'tree' in from;
-    // A node replaces its session if the application closes it.
-    const source = (): Session | KeptSession => (isNode ? from.session : from);
-    const { clock = clockOf(source()), ordered = false } = options;
-    if (typeof ordered !== 'boolean')
-      throw badArgument(`the option ordered must be true or false, not ${show(ordered)}`, this.path);
+    const { terms, parts } = use.copy;
     const closing = this.#closing.signal;
-    const layout = new MapLayout(this.path);
-    const omits = (at: string): boolean => layout.isTransient(at);
-    const unreadable = { names: () => contents.forbiddenNames(), missing: (at: string) => contents.missing(at) };
-    const mirror = isNode
-      ? new NodeMirror(from, this.path, clock, (at, zxid, write) => contents.collect(at, zxid, write))
-      : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits, unreadable });
-    const contents: Contents<T> = new Contents(mirror, layout, codec, timeOf({ session: source(), clock }), ordered);
-    // A map that has ended with its session need not be closed.
-    if (mirror instanceof CopiedMirror) void mirror.done.then(() => contents.memory.chargeTo(undefined));
-    const catchUp = (session: Session, signal: AbortSignal): Promise<void> | undefined => {
-      if (!isNode) return mirror.reached(session.lastZxid, { signal }).then(contents.apply);
-      // A node reports a change before its session does, but only while it serves and is not stopped.
-      if (!from.serving || closing.aborted) return mirror.ready({ signal }).then(contents.apply);
-      if (internalsOf(session).isStopped?.()) return Promise.reject(stoppedError('not-done', null, this.path));
-      return void contents.apply();
-    };
-    const parts = { layout, contents, codec, source, catchUp, closing };
-    MAP_PARTS.set(this, parts);
-    this.#source = source;
-    this.#mirror = mirror;
+    MAP_PARTS.set(this, { parts, closing });
+    this.path = terms.path;
+    this.#maps = maps;
+    this.#use = use;
+    this.#copy = use.copy;
     this.#parts = parts;
-    this.#contents = contents;
+    this.#contents = parts.contents;
     this.#subject = {
-      clock,
+      clock: terms.clock,
       get source() {
-        return source();
+        return parts.source();
       },
       path: this.path,
       interrupt: closing,
     };
-    this.#writer = new Writer<MapCall>((own) => new MapPlanner(own, parts, clock));
-    const submit = (write: MapWrite): Promise<unknown> => this.#submit(write);
-    const isCurrent = (): boolean => mirror.isCurrent;
-    const failed = (error: unknown): void => {
-      if (!this.emit('failed', error))
-        warnOfUnheard(source(), this.path, 'failed', 'expired keys could not be deleted yet', error);
-    };
-    const hasChildren = (key: string): boolean => (mirror.getChildren(layout.entryOf(key))?.length ?? 0) > 0;
-    this.#sweeper = new Sweeper({ source, parts, submit, clock, closing, isCurrent, hasChildren, failed });
   }
 
   /**
    * Opens the map at `path`, and resolves when it has every entry that was committed before the call. Given a node or
    * `node.session`, it reads that node's tree and writes through `node.session`. With a `KeptSession` it survives
-   * session expiry; with a plain session its reads throw after an expiry. Rejects with QUOTA_EXCEEDED if the values do
-   * not fit into the memory. Each open map has its own copy of the entries, so a node or a session can have one path open
-   * only 100 times, and then gets OVERLOADED.
+   * session expiry; with a plain session its reads throw after an expiry.
+   *
+   * The open maps of one path on a node or a session share one copy of the entries if their options are the same. Two
+   * results of `json` are the same codec if they have the same schema or check, or none. Rejects with QUOTA_EXCEEDED if
+   * a new copy does not fit into the memory.
    */
   static async open<T, Input = T>(
     source: EnsembleNode | Session | KeptSession,
@@ -170,51 +133,39 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     options: SharedMapOptions<T, Input>,
   ): Promise<SharedMap<T, Input>> {
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a node or a session');
-    const map = new this(source, path, checkOptions(MAP_USAGES.open, options, path));
-    const others = runtimeOf(nodeOf(source) ?? source).one(OpenMaps);
-    try {
-      map.#contents.memory.copies = others.add(map.path, map.#closing.signal);
-      await withWaitOptions({ ...map.#subject, usage: MAP_USAGES.open }, options, ({ signal }) => map.#load(signal));
-      return map;
-    } catch (error) {
-      await map.close();
-      throw error;
-    }
+    const from = nodeOf(source) ?? source;
+    const session = writesThrough(from);
+    const { codec, clock = clockOf(session), ordered = false } = checkOptions(MAP_USAGES.open, options, path);
+    const terms = { path: recipePath(path) || '/', codec: checkedCodec(codec), clock, ordered };
+    if (typeof ordered !== 'boolean')
+      throw badArgument(`the option ordered must be true or false, not ${show(ordered)}`, terms.path);
+    const maps = runtimeOf(from).one(OpenMaps);
+    const subject = { clock, source: session, path: terms.path, usage: MAP_USAGES.open };
+    return new this(source, maps, await withWaitOptions(subject, options, ({ signal }) => maps.open(terms, signal)));
   }
 
-  async #load(signal: AbortSignal): Promise<void> {
-    const [contents, sweeper] = [this.#contents, this.#sweeper];
-    // A kept session knows its account only once it has a session.
-    if (!this.#mirror.isCurrent) await this.#mirror.ready({ signal });
-    contents.memory.chargeTo(internalsOf(this.#source()).account);
-    await contents.load(this.#subject.clock, signal);
-    contents.memory.loaded();
-    if (this.#mirror instanceof CopiedMirror) this.#mirror.delaysGrants = true;
-    await this.sync({ signal });
-    const [first] = contents.unreadable.values();
-    if (first !== undefined) {
-      const what = `the map cannot read ${contents.unreadable.size} of its entries, which its property unreadable lists`;
-      warn(this.#source(), `opened ${this.path}`, `${this.path}: ${what}: ${first.message}`);
-    }
-    this.#mirror.on('unreadable', ({ path = '', message }) => {
-      if (this.#parts.layout.entryAt(path) === undefined)
-        warn(this.#source(), `outdated ${this.path}`, `${this.path}: the map is incomplete or outdated: ${message}`);
-    });
-    contents.listener = {
-      wantsChanges: () => this.listenerCount('change') > 0,
-      changed: (change) => this.emit('change', change),
-      unreadable: (error, key) => {
-        if (!this.emit('unreadable', error, key))
-          warnOfUnheard(this.#source(), this.path, 'unreadable', `the map cannot read the key ${show(key)}`, error);
-      },
-      deadlinesChanged: () => sweeper.review(),
-    };
-    this.#mirror.on('current', (isCurrent) => {
-      contents.apply();
-      sweeper.plan();
-      this.emit('current', isCurrent);
-    });
-    await until(signal, sweeper.start());
+  /** Adds a listener. */
+  override on<Event extends EventEmitter.EventNames<SharedMapEvents<T>>>(
+    event: Event,
+    fn: EventEmitter.EventListener<SharedMapEvents<T>, Event>,
+    context?: unknown,
+  ): this {
+    this.#listen();
+    return super.on(event, fn, context);
+  }
+
+  /** Adds a listener for one event. */
+  override once<Event extends EventEmitter.EventNames<SharedMapEvents<T>>>(
+    event: Event,
+    fn: EventEmitter.EventListener<SharedMapEvents<T>, Event>,
+    context?: unknown,
+  ): this {
+    this.#listen();
+    return super.once(event, fn, context);
+  }
+
+  #listen(): void {
+    if (!this.#closing.signal.aborted) this.#copy.audience.add(this);
   }
 
   // ---- reads ----
@@ -300,27 +251,19 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * again, as after the failure of the replica, its reads throw with the code of that cause.
    */
   get isCurrent(): boolean {
-    return this.#mirror.isCurrent;
+    return this.#copy.mirror.isCurrent && !this.#closing.signal.aborted;
   }
 
   /** The map has every change that was committed more than this many ms ago. See {@link TreeMirror.staleness}. */
   get staleness(): number {
     // The mirror can be a microtask ahead of the contents.
     asLibrary(this.#contents.apply);
-    return this.#mirror.staleness;
+    return this.#copy.mirror.staleness;
   }
 
   /** Resolves when the map shows every write that any client completed before the call. */
   sync(options?: WaitOptions): Promise<void> {
-    return withWaitOptions(this.#subject, options, ({ signal }) => {
-      const sync = async (session: Session): Promise<void> => {
-        await synced(session, this.path, signal);
-        await this.#parts.catchUp(session, signal);
-        const { lateDeadlines } = this.#contents;
-        if (lateDeadlines.needsReading) await lateDeadlines.read(session, signal);
-      };
-      return inSession(this.#source(), signal, sync, true);
-    });
+    return withWaitOptions(this.#subject, options, ({ signal }) => this.#copy.sync(signal));
   }
 
   /** The contents, for a read of all keys. Throws BAD_ARGUMENTS in the function of an update or a transaction. */
@@ -449,13 +392,20 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return this.#submit({ key: undefined, body: run }, options);
   }
 
-  /** Stops updating the map. Its last state remains readable. Pending and later writes reject with ABORTED. */
+  /**
+   * Ends the events of this map. Its pending and later writes reject with ABORTED. It remains readable, and changes only
+   * for as long as another open map shares its entries.
+   */
   async close(): Promise<void> {
-    this.#closing.abort(new ZabError('ABORTED', `ABORTED: the map at ${this.path} was closed`, 'not-done', this.path));
-    this.#writer.close(this.#closing.signal.reason);
-    this.#sweeper.plan();
-    this.#contents.memory.chargeTo(undefined);
-    await this.#mirror.close();
+    if (this.#closing.signal.aborted) return this.#closed;
+    const { writer, audience, mirror } = this.#copy;
+    const { wasCurrent } = mirror;
+    this.#closing.abort(closedError(this.path));
+    writer.cancel(this.#use, this.#closing.signal.reason);
+    audience.delete(this);
+    this.#closed = this.#maps.close(this.#use);
+    if (wasCurrent) this.emit('current', false);
+    return this.#closed;
   }
 
   /** The same as {@link close}. */
@@ -469,10 +419,11 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    */
   #submit<Result>(write: MapWrite<Result>, options?: WriteOptions, stored?: string): Promise<Result> {
     const call = new WriteCall(write, this.#subject, options);
-    this.#parts.closing.throwIfAborted();
+    this.#closing.signal.throwIfAborted();
+    call.owner = this.#use;
     if (call.payer !== undefined && stored !== undefined && !this.has(stored))
-      checkRoomForResult(this.#source(), this.path);
-    return this.#writer.submit(call);
+      checkRoomForResult(this.#parts.source(), this.path);
+    return this.#copy.writer.submit(call);
   }
 
   #checkFunction(value: unknown): void {

@@ -73,8 +73,11 @@ export interface MapTransaction<T, Input = T> {
   done(delivery: Delivery<unknown>): void;
 }
 
-/** By SharedMap. */
-export const MAP_PARTS = new WeakMap<object, MapParts<unknown, never>>();
+/** By SharedMap. Its `closing` precedes that of the parts if another map shares them. */
+export const MAP_PARTS = new WeakMap<
+  object,
+  { readonly parts: MapParts<unknown, never>; readonly closing: AbortSignal }
+>();
 
 /** One run of a transaction's function. */
 interface Life {
@@ -160,9 +163,9 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   }
 
   in<Other, OtherInput>(map: object): MapTransaction<Other, OtherInput> {
-    const given = this.#partOf(MAP_PARTS.get(map), 'a SharedMap', map);
+    const { parts: given, closing } = this.#partOf(MAP_PARTS.get(map), 'a SharedMap', map);
     this.#checkSource(given.source(), given.layout.path);
-    given.closing.throwIfAborted();
+    closing.throwIfAborted();
     // Two drafts of one map would not see each other's writes.
     const twin = [this.#parts, ...this.#attempt.drafts.keys()].find(({ layout }) => layout.path === given.layout.path);
     if ((twin ?? given) !== given)

@@ -45,6 +45,8 @@ interface Traits {
   /** What `decode` applies to the parsed JSON. */
   readonly check?: Check;
   readonly format?: NumberFormat;
+  /** What the codec was made from, if another object can be the same codec. */
+  readonly origin?: object;
 }
 
 const TRAITS: unique symbol = Symbol.for('zab-ensemble.codec-traits');
@@ -92,7 +94,7 @@ export function json<T>(check: (value: unknown) => T): Codec<T>;
 export function json<T>(): [JsonOf<T>] extends [T] ? Codec<T> : SchemaCodec<JsonOf<T>, T | JsonOf<T>>;
 export function json(validator?: StandardSchema<unknown> | ((value: unknown) => unknown)): Codec<unknown> {
   if (validator === undefined) {
-    const codec = withTraits({ isPlain: true }, { encode: losslessJson, decode: parse });
+    const codec = withTraits({ isPlain: true, origin: ANY_VALUE }, { encode: losslessJson, decode: parse });
     return Object.defineProperty(codec, 'standardSchema', { value: ANY_VALUE });
   }
   // ArkType's schemas are functions too.
@@ -107,7 +109,7 @@ export function json(validator?: StandardSchema<unknown> | ((value: unknown) => 
     return storedJson(check, written, check(JSON.parse(written))).data;
   };
   const decode = (data: Uint8Array): unknown => check(parse(data));
-  return withTraits({ check }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
+  return withTraits({ check, origin: validator }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
 }
 
 /** What to store for the `input` that `check` has turned into `output`. Throws if each reader would get another value. */
@@ -181,6 +183,9 @@ function decodedBy<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array): T {
 }
 
 export const isPlainJson = ({ decode }: Pick<Codec<unknown>, 'decode'>): boolean => decode === parse;
+
+/** Whether one codec can stand for the other. */
+export const isSameCodec = (a: object, b: object): boolean => (traitsOf(a).origin ?? a) === (traitsOf(b).origin ?? b);
 
 /** What `json` with a schema or a check applies to the parsed JSON. */
 export const checkOf = (codec: object): Check | undefined => traitsOf(codec).check;

@@ -73,6 +73,12 @@ export interface CallTerms {
   readonly check?: (() => void) | undefined;
 }
 
+/** One of several recipe objects that share a writer. */
+export interface CallOwner {
+  /** The number of its pending calls. */
+  pending: number;
+}
+
 /** One call that writes, from its submission until it settles. `Write` is what its recipe needs to plan it. */
 export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable {
   readonly result: Promise<unknown>;
@@ -85,6 +91,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   isDisowned = false;
   /** The path of the claim of the job that makes the call. */
   readonly payer: string | undefined;
+  owner: CallOwner | undefined;
   /** The key of its lane. */
   key: Key;
   isOver = false;

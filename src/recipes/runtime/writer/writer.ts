@@ -12,7 +12,7 @@ import { Markers } from './markers.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { SHARED_BYTES } from './plan.ts';
 import { type Planner, Round, type RoundHost } from './round.ts';
-import type { WriteCall } from './write-call.ts';
+import type { CallOwner, WriteCall } from './write-call.ts';
 
 /*
  * The writes of maps, values, queues and locks go through a writer (docs/internals/recipes.md). It bounds the pending
@@ -104,6 +104,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     call.finished = source && acceptWrite(source);
     call.counted = all;
     all?.add(call.bytes);
+    if (call.owner !== undefined) call.owner.pending++;
     this.#pending++;
     this.#bytes += call.bytes;
     this.#append(call);
@@ -112,6 +113,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   }
 
   readonly #ended = (call: Call, wasCancelled: boolean): void => {
+    if (call.owner !== undefined) call.owner.pending--;
     this.#pending--;
     this.#bytes -= call.bytes;
     call.counted?.remove(call.bytes);
@@ -126,8 +128,16 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   close(reason: unknown): void {
     const { markers } = this.planner;
     if (this.#session && markers) runtimeOf(this.#session).one(Markers).release(markers.parent);
-    for (const calls of [...new Set(this.lanes.values()), this.#withdrawn])
-      for (const call of calls.items()) call.cancel(reason);
+    for (const call of this.#calls()) call.cancel(reason);
+  }
+
+  /** Cancels the calls of one owner. */
+  cancel(owner: CallOwner, reason: unknown): void {
+    if (owner.pending > 0) for (const call of this.#calls()) if (call.owner === owner) call.cancel(reason);
+  }
+
+  #calls(): Call[] {
+    return [...new Set(this.lanes.values()), this.#withdrawn].flatMap((calls) => calls.items());
   }
 
   /** Lets later calls pass a pending one, which returns to the end of its lane when `until` resolves. */

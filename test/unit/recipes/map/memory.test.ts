@@ -77,20 +77,26 @@ test.each([
   expect(await opening.then(() => 'opened').catch(({ code }) => code)).toBe(outcome);
 });
 
-test.each(['node', 'session'])('a %s refuses another copy of a map that it has open 100 times', async (kind) => {
+test.each([
+  ['copies of an empty map', () => ({ ...text }), 'QUOTA_EXCEEDED'],
+  ['maps with listeners', () => text, 'QUOTA_EXCEEDED'],
+  ['maps without listeners', () => text, 'opened'],
+])('with exhausted memory, another open beside many %s depends on their memory', async (what, codec, outcome) => {
   await using node = await createEnsembleNode({ storage: memoryStorage() });
-  const source = kind === 'node' ? node : await node.openSession();
-  const open = (path = '/map') => SharedMap.open(source, path, { codec: text });
-  for (let i = 0; i < 150; i++) await open().then((map) => map.close());
-  const burst = await Promise.allSettled(Array.from({ length: 150 }, () => open()));
-  const maps = burst.flatMap(({ value }) => value ?? []);
-  expect(maps).toHaveLength(100);
-  const message = expect.stringContaining('already open 100 times');
-  await expect(open()).rejects.toMatchObject({ code: 'OVERLOADED', outcome: 'not-done', message });
-  await open('/other');
-  await Promise.all([maps[0].close(), maps[0].close()]);
+  const { account } = internalsOf(node.session);
+  using exhausted = vi.spyOn(account.memory, 'isExhausted').mockReturnValue(false);
+  vi.spyOn(account, 'isLarge').mockImplementation(({ objects }) => objects > 100_000);
+  const open = () => SharedMap.open(node, '/map', { codec: codec() });
+  const maps = await Promise.all(Array.from({ length: 110 }, open));
+  if (what.endsWith('with listeners')) for (const map of maps) map.on('change', () => {});
+  exhausted.mockReturnValue(true);
+  expect(
+    await open()
+      .then(() => 'opened')
+      .catch(({ code }) => code),
+  ).toBe(outcome);
+  await Promise.all(maps.map((map) => map.close()));
   await open();
-  await expect(open()).rejects.toThrow('Open the map once');
 });
 
 test('the copies of a small map are refused together when the memory is exhausted', async () => {
@@ -99,9 +105,10 @@ test('the copies of a small map are refused together when the memory is exhauste
   using _spy = vi.spyOn(account.memory, 'isExhausted').mockReturnValue(true);
   vi.spyOn(account, 'isLarge').mockImplementation(({ data }) => data > 500_000);
   for (let i = 0; i < 20; i++) await node.session.set(`/map/k${i}`, LONG);
-  const open = () => SharedMap.open(node, '/map', { codec: text });
-  for (let i = 0; i < 3; i++) await open();
+  const open = (codec = { ...text }) => SharedMap.open(node, '/map', { codec });
+  const maps = [await open(text), await open()];
   await expect(open()).rejects.toThrow(/QUOTA_EXCEEDED.*The map is already open/);
+  expect([...maps, await open(text)].map(({ size }) => size)).toEqual([20, 20, 20]);
 });
 
 test.each(['node', 'session'])('a renewal does not decode a large value again on a %s', async (kind) => {
