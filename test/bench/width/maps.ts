@@ -1,4 +1,4 @@
-import { bytes, type Codec, decimal, int, json, Lock, long, SharedMap, text } from 'zab-ensemble/recipes';
+import { bytes, type Codec, decimal, int, json, Lock, long, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
 import { BOTH, type Case, NODE, SESSIONS, timed } from './case.ts';
 import {
   all,
@@ -48,6 +48,11 @@ const VALUES: Case[] = [
   timed('map.set of JSON with n levels, each', NODE, 90, async (stage, n) => {
     const [map, value] = [await openMap(stage, json()), range(n).reduce<unknown>((inner) => ({ inner }), 0)];
     return stage.repeat(n, () => map.set('key', value));
+  }),
+  timed('map.set of n KB with a cycle, per KB', NODE, 20, async (stage, n) => {
+    const [map, value] = [await openMap(stage, json()), { ...document(n), self: {} }];
+    value.self = value;
+    return stage.repeat(n, () => map.set('key', value).catch(nothing));
   }),
   timed('map.update of n KB, per KB', BOTH, 20, async (stage, n) => {
     const map = await openMap(stage, json<object>());
@@ -168,6 +173,33 @@ const TRANSACTIONS: Case[] = [
     const map = await counts(stage, 2);
     return stage.repeat(n, () => all(n, (i) => map.transaction((tx) => tx.set(`key-${i % 2}`, tx.get('key-0')! + 1))));
   }),
+  timed('map.transaction, n at once that read 50 KB, each', BOTH, 100, async (stage, n) => {
+    const map = await openMap(stage, json());
+    await map.set('large', document(50));
+    return stage.repeat(n, () =>
+      all(n, (i) => map.transaction((tx) => tx.set(`key-${i}`, tx.get('large') !== undefined))),
+    );
+  }),
+  timed('SharedValue.update, n at once of 50 KB, each', NODE, 20, async (stage, n) => {
+    const value = new SharedValue(stage.session, stage.path, { codec: json<object>(), initial: document(50) });
+    return stage.repeat(n, () => all(n, (turn) => value.update((old) => ({ ...old, turn }))));
+  }),
+  timed('map.update beside n sessions that set its key, each', BOTH, 2, async (stage, n) => {
+    const map = await openMap(stage, int);
+    // The sets end, so that a build in which they starve the update gets a figure too.
+    const sets = async (other: SharedMap<number>, isOver: () => boolean): Promise<void> => {
+      for (let i = 0; i < 200 && !isOver(); i++) await other.set('key', i);
+    };
+    const sessions = await stage.sessions(n);
+    const others = await all(n, async (i) => stage.own(await SharedMap.open(sessions[i], stage.path, { codec: int })));
+    return stage.repeat(n, async () => {
+      let isOver = false;
+      const setting = all(n, (i) => sets(others[i], () => isOver));
+      await map.update('key', (old = 0) => old + 1);
+      isOver = true;
+      await setting;
+    });
+  }),
   timed('map.transaction on n maps, each', BOTH, 20, async (stage, n) => {
     const maps = await all(n, (i) => openMap(stage, int, `${stage.path}/${i}`));
     return stage.repeat(n, () =>
@@ -234,6 +266,15 @@ const CROWDS: Case[] = [
     // The library is free to refuse further opens.
     for (const _ of range(n)) await openMap(stage, json()).catch(nothing);
     return stage.repeat(32, () => all(32, (i) => map.set(`key-${i}`, user(i))));
+  }),
+  timed('map.open, update and close, n at once, each', BOTH, 50, async (stage, n) => {
+    await fill(stage, 100);
+    const request = async (): Promise<void> => {
+      await using map = await SharedMap.open(stage.source, stage.path, { codec: json<number>() });
+      await map.update('hits', (old = 0) => old + 1);
+    };
+    // An earlier release refuses some of them.
+    return stage.repeat(n, () => all(n, () => request().catch(nothing)));
   }),
   timed('map.set with n listeners, each', NODE, 100, async (stage, n) => {
     const map = await openMap(stage, int);

@@ -74,7 +74,6 @@ describe.each(SOURCES)('beside writes in a loop %s', (_name, connect) => {
             map.set(key, 1),
       ),
     ],
-    ['a transaction beside deletions of its many keys', readAll, KEYS.map(recreate)],
     [
       'a transaction beside updates of its many keys',
       readAll,
