@@ -23,7 +23,7 @@ import { delayShutdown } from '../runtime/shutdown.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, type Hold, ZnodeHold } from './hold.ts';
-import { grantWaitsForMaps, mapsCaughtUp, stalledMapOf } from './open-maps.ts';
+import { grantWaitsForMaps, mapsCaughtUp, stalledMapOf } from './map-waits.ts';
 import type { Report } from './ticket.ts';
 import { Tie } from './tie.ts';
 

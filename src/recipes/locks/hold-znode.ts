@@ -16,7 +16,7 @@ import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { statAt } from '../runtime/znodes/reads.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
-import { mapsCaughtUp } from './open-maps.ts';
+import { mapsCaughtUp } from './map-waits.ts';
 import { Tie } from './tie.ts';
 
 const HOLDING: Usage = { call: 'holdZnode', takes: WRITE_OPTIONS };
