@@ -36,9 +36,10 @@ class History {
 
   constructor(sim: Simulator) {
     const look = (tree: ReturnType<Simulator['treeOf']>): void => {
-      const last = this.#states.at(-1);
-      if (last !== undefined && compareZxid(tree.lastZxid, last.zxid) <= 0) return;
-      this.#states.push({ zxid: tree.lastZxid, state: stateOf(tree) });
+      // A server that has just synchronised can be ahead of those that apply the transactions one by one.
+      const before = this.#states.findLastIndex(({ zxid }) => compareZxid(zxid, tree.lastZxid) <= 0);
+      if (this.#states[before]?.zxid.equals(tree.lastZxid)) return;
+      this.#states.splice(before + 1, 0, { zxid: tree.lastZxid, state: stateOf(tree) });
       if (tree.has(ROOT)) for (const [path, znode] of tree.walk(ROOT)) this.#znodes.add(ownOf(path, znode));
     };
     for (const server of sim.servers) look(sim.treeOf(server));
