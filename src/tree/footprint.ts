@@ -1,4 +1,3 @@
-import { QUEUE } from '../base/model/recipe-names.ts';
 import { outer } from './paths.ts';
 import { FIRST_CHILD, NEXT, type ZnodeTable } from './store/znode-table.ts';
 import type { ZnodeTree } from './tree.ts';
@@ -49,9 +48,3 @@ function childrenOf(table: ZnodeTable, parent: number): Subtree[] {
 }
 
 const largestFirst = (a: Subtree, b: Subtree): number => b.bytes - a.bytes;
-
-/** How many elements wait in the long queues of a tree. */
-export const queuedElements = ({ table }: ZnodeTree): number =>
-  [...table.largeParents]
-    .filter((slot) => [QUEUE.entries, QUEUE.delayed].some((name) => table.path(slot).endsWith(`/${name}`)))
-    .reduce((sum, slot) => sum + table.countBelow(slot), 0);

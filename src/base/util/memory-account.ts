@@ -77,6 +77,8 @@ export class MemoryAccount {
   readonly memory: HostMemory | undefined;
   /** What the decoded entries of all open maps take. */
   readonly maps: Size = { data: 0, objects: 0 };
+  /** What the consumers of queues take for their views. */
+  viewBytes = 0;
   treeBytes = (): number => 0;
   /** Set while so much stays in use that not even work that shrinks the tree may add to it. */
   isOverfull = false;

@@ -1,6 +1,6 @@
 import { MAP_INTERNALS, QUEUE } from '../../base/model/recipe-names.ts';
 import { Perms, ZabError } from '../../index.ts';
-import { entryOf } from '../../recipes/queues/layout.ts';
+import { byNumber, type ElementName, entryOf } from '../../recipes/queues/layout.ts';
 import { split } from '../../recipes/runtime/znodes/own-znode.ts';
 import { worldPerms } from '../../tree/acl.ts';
 import { Comparison } from './comparison.ts';
@@ -111,16 +111,16 @@ function changesOf(wanted: ReadonlyMap<string, Znode>, units: ReadonlyMap<string
 
 /** The elements of a subqueue that one transaction creates are ordered by their numbers, so a lower one needs the next. */
 function inArrivalOrder(changes: Change[]): Change[] {
-  const lastNumbers = new Map<string, number>();
+  const lastEntries = new Map<string, ElementName>();
   let first = 0;
   for (const [i, { type, path, transaction }] of changes.entries()) {
     if (transaction !== 'same') first = i;
     const subqueue = type === 'create' ? subqueueOf(path) : undefined;
     if (subqueue === undefined) continue;
-    const { sequence } = entryOf(split(path)[1])!;
-    if (sequence < (lastNumbers.get(subqueue) ?? sequence))
+    const entry = entryOf(split(path)[1])!;
+    if (byNumber(entry, lastEntries.get(subqueue) ?? entry) < 0)
       changes[first] = { ...changes[first], transaction: 'later' };
-    lastNumbers.set(subqueue, sequence);
+    lastEntries.set(subqueue, entry);
   }
   return changes;
 }

@@ -89,10 +89,11 @@ export function unitsIn<Z extends Znode>(znodes: ReadonlyMap<string, Z>): Map<st
   return units;
 }
 
-/** The subqueue of an element that waits for those that were stored before it with its ordering key. */
+/** The subqueue of an element or a dead letter that follows those that were stored before it with its ordering key. */
 export function subqueueOf(path: string): string | undefined {
   const [parent, name] = split(path);
-  const entry = split(parent)[1] === QUEUE.entries ? entryOf(name) : undefined;
+  const directory = split(parent)[1];
+  const entry = directory === QUEUE.entries || directory === QUEUE.deadLetters ? entryOf(name) : undefined;
   return entry?.keyPrefix && entry.due === 0 ? childPath(parent, `${entry.keyPrefix}entry`) : undefined;
 }
 

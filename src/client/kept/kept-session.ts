@@ -59,6 +59,7 @@ export function keepSession<Procedures = any>(
 /** What the kept session of a node shares with that node. */
 interface Owner {
   readonly account: MemoryAccount;
+  readonly maxRequestBytes: number;
   readonly drain: Drain;
   readonly random: Random;
   readonly logger: Logger;
@@ -100,7 +101,11 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     this.#drain = owner?.drain ?? new Drain();
     const logger = (): Logger | undefined => this.#logger;
     const account = (): MemoryAccount | undefined => owner?.account ?? internalsOf(this.current ?? {}).account;
+    const maxRequestBytes = (): number | undefined => (owner ?? internalsOf(this.current ?? {})).maxRequestBytes;
     this[INTERNALS] = {
+      get maxRequestBytes() {
+        return maxRequestBytes();
+      },
       get account() {
         return account();
       },

@@ -18,7 +18,7 @@ export function badArgument(what: string, path?: string): ZabError {
 }
 
 /** The error for a request above the size limit, which is its field `maxRequestBytes`. */
-export function tooLarge(bytes: number, maxRequestBytes: number, path?: string): ZabError {
+export function tooLarge(bytes: number | string, maxRequestBytes: number, path?: string): ZabError {
   const what = `a request of ${bytes} bytes exceeds the limit of ${maxRequestBytes} (maxRequestBytes)`;
   return Object.assign(badArgument(what, path), { maxRequestBytes });
 }

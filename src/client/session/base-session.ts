@@ -172,6 +172,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       openFeed: (path, listener) => this.openFeed?.(path, listener),
       contact: options.contact,
       account: options.account,
+      maxRequestBytes: options.maxRequestBytes,
       isStopped: options.isStopped,
       hasZnode: options.hasZnode,
       peek: options.peek,

@@ -45,6 +45,8 @@ export interface SessionInternals {
   readonly contact?: Contact;
   /** The memory account of the session's node. A session of `connect` has its own. */
   readonly account?: MemoryAccount;
+  /** Undefined for a kept session that has no session now, unless it is that of a node. */
+  readonly maxRequestBytes: number | undefined;
   /** The age of what the session reads and watches, in ms. */
   staleness(): number;
   /** The last zxid at which the session is known to have been alive. */

@@ -6,10 +6,12 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
 import type { Claim } from '../queues/claim.ts';
 import type { Completion, Delivery } from '../queues/delivery.ts';
+import { type Batch, leastBytesOfPut, type QueuePart } from '../queues/puts.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
 import { QUEUE_PARTS } from '../queues/transacted.ts';
 import { QUEUE_USAGES } from '../queues/usages.ts';
 import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkRequestSize, LEAST_OPERATION } from '../runtime/request-size.ts';
 import type { Attempt } from './attempt.ts';
 import { Copies } from './copies.ts';
 import { DirectReads } from './direct-reads.ts';
@@ -86,6 +88,8 @@ interface Life {
   readonly answers: PutAnswers;
   readonly copies: Copies;
   readonly reads: DirectReads;
+  /** The least that its puts take in a request. */
+  putBytes: number;
   isOver: boolean;
   completed?: Claim;
 }
@@ -110,7 +114,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   ): Result {
     const copies = new Copies();
     const reads = new DirectReads(attempt, parts, copies);
-    const tx = new DraftTransaction(attempt, parts, { answers, copies, reads, isOver: false });
+    const tx = new DraftTransaction(attempt, parts, { answers, copies, reads, putBytes: 0, isOver: false });
     answers.startRun();
     try {
       const result = reads.during(body, tx);
@@ -142,6 +146,7 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   set(key: string, value: Input, options?: MapWriteOptions): void {
     checkOptions(MAP_USAGES.txSet, options);
     const draft = this.#draftFor(key);
+    this.#checkSize();
     const { copies } = this.#life;
     const path = this.#parts.layout.entryOf(key);
     draft.set(key, putOf(this.#parts, key, value, options, copies.sourceOf(path, value)), options?.keepTtl);
@@ -180,11 +185,12 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     const part = this.#partOf(QUEUE_PARTS.get(queue), 'a Queue', queue);
     this.#checkSource(part.source, part.path);
     checkOptions(QUEUE_USAGES.txPut, options);
+    this.#checkSize();
     const batch = part.batchOf(element, options);
     this.#life.copies.stored(element);
-    if (batch.id === undefined) return void this.#attempt.put(part, batch);
+    if (batch.id === undefined) return this.#put(part, batch);
     const answer = this.#life.answers.ask(part, batch.id.id);
-    if (answer !== undefined) this.#attempt.put(part, { confirm: answer.confirm, ...batch });
+    if (answer !== undefined) this.#put(part, { confirm: answer.confirm, ...batch });
     return answer?.isFree ?? false;
   }
 
@@ -199,6 +205,17 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     this.#life.answers.checkCompletion(completion.claim);
     this.#attempt.complete(completion);
     this.#life.completed = completion.claim;
+  }
+
+  #put(queue: QueuePart, batch: Batch): undefined {
+    this.#attempt.put(queue, batch);
+    this.#life.putBytes += leastBytesOfPut(queue.parents, batch);
+  }
+
+  /** In a transaction that writes, every key that it has used needs an operation. */
+  #checkSize(): void {
+    const { session, touched } = this.#attempt;
+    checkRequestSize(session, touched.length * LEAST_OPERATION + this.#life.putBytes, this.#parts.layout.path);
   }
 
   #draftFor(key: string): Draft<T, Input> {

@@ -5,6 +5,7 @@ import { readNow } from '../runtime/retry.ts';
 import { ChildTracker } from '../runtime/watches/child-tracker.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
+import type { ViewMemory } from './view-memory.ts';
 
 /** A parent with more children than this is watched instead of listed, until it has half as many. */
 const LONG = 100;
@@ -26,6 +27,7 @@ export interface ListingObserver {
  */
 export class ChildCache extends ChildTracker {
   readonly #observer: ListingObserver;
+  readonly #memory: ViewMemory | undefined;
   readonly #names = new SteadySet<string>();
   /** Whether the parent is known to exist and to have few children, so that its Stat need not be read first. */
   #isShort = false;
@@ -38,13 +40,18 @@ export class ChildCache extends ChildTracker {
   #expected = 0;
   #tooLong: { readonly error: ZabError; readonly count: number; readonly at: number } | undefined;
 
-  constructor(context: QueueContext, path: string, observer: ListingObserver) {
+  constructor(context: QueueContext, path: string, observer: ListingObserver, memory?: ViewMemory) {
     super(context.session, path, context.clock);
     this.#observer = observer;
+    this.#memory = memory;
   }
 
   get size(): number {
     return this.#names.size;
+  }
+
+  get names(): Iterable<string> {
+    return this.#names;
   }
 
   override has(name: string): boolean {
@@ -131,6 +138,7 @@ export class ChildCache extends ChildTracker {
   protected override present(name: string): void {
     if (this.#names.has(name)) return;
     this.#names.add(name);
+    this.#memory?.count(name, 1);
     this.#observer.added(name);
   }
 
@@ -138,6 +146,10 @@ export class ChildCache extends ChildTracker {
     // A followed parent need not exist yet. Any names might come from events after the reply, and must be listed again.
     if (path === this.root && (!this.#isFollowed || this.size > 0)) this.unwatch();
     const names = path === this.root ? this.#names : [split(path)[1]];
-    for (const name of names) if (this.#names.delete(name)) this.#observer.removed(name);
+    for (const name of names) {
+      if (!this.#names.delete(name)) continue;
+      this.#memory?.count(name, -1);
+      this.#observer.removed(name);
+    }
   }
 }

@@ -1,13 +1,16 @@
+import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
+import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { checkLate } from '../../client/session/late-work.ts';
 import { isRefusal, synced } from '../runtime/retry.ts';
+import { childStats } from '../runtime/znodes/child-stats.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 import { writeElement } from './element-writes.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
 import { inspectId, linkAt, namesOf, ownLink, statOf, unlink } from './ids.ts';
-import { type ElementName, entryOf } from './layout.ts';
+import { byNumber, type ElementName, entryOf } from './layout.ts';
 import { enqueueAll, inBatches, type Move, planEnqueue } from './moves.ts';
 import { payloadOf } from './ordering-keys.ts';
 
@@ -41,7 +44,27 @@ export const PAGE = 32;
 /** The dead letters, by priority and then by number. */
 export async function listDeadLetters({ session, parents }: QueueContext, signal: AbortSignal): Promise<ElementName[]> {
   const entries = (await namesIn(session, parents.deadLetters, signal)).flatMap((name) => entryOf(name) ?? []);
-  return entries.sort((a, b) => a.priority - b.priority || a.sequence - b.sequence);
+  return entries.sort((a, b) => a.priority - b.priority || byNumber(a, b));
+}
+
+/**
+ * Sorts the dead letters that share an ordering key by their czxids. The number of an
+ * imported one is a zxid of another ensemble, which can exceed those of later ones.
+ */
+async function inKeyOrder(
+  { session, parents }: QueueContext,
+  entries: readonly ElementName[],
+  signal: AbortSignal,
+): Promise<ElementName[]> {
+  const sizes = new Map<string, number>();
+  for (const { keyPrefix } of entries) if (keyPrefix !== '') sizes.set(keyPrefix, (sizes.get(keyPrefix) ?? 0) + 1);
+  const isShared = ({ keyPrefix }: ElementName): boolean => (sizes.get(keyPrefix) ?? 0) > 1;
+  const ranked: { readonly entry: ElementName; readonly czxid: Long }[] = [];
+  for await (const [entry, stat] of childStats(session, parents.deadLetters, entries.filter(isShared), signal))
+    ranked.push({ entry, czxid: stat?.czxid ?? ZXID_NONE });
+  ranked.sort((a, b) => compareZxid(a.czxid, b.czxid));
+  let next = 0;
+  return entries.map((entry) => (isShared(entry) ? ranked[next++].entry : entry));
 }
 
 /** Undefined if it is gone. */
@@ -79,7 +102,7 @@ export const retryDeadLetter = (context: QueueContext, id: string, signal: Abort
 /** Resolves to the number of dead letters. One batch moves after another, so that they keep their order. */
 export async function retryDeadLetters(context: QueueContext, signal: AbortSignal): Promise<number> {
   await synced(context.session, context.parents.deadLetters, signal);
-  const entries = await listDeadLetters(context, signal);
+  const entries = await inKeyOrder(context, await listDeadLetters(context, signal), signal);
   for (let from = 0; from < entries.length; from += PAGE) {
     const page = entries.slice(from, from + PAGE);
     const moves = page.map((entry) => moveOf(context, entry));

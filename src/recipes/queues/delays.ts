@@ -11,6 +11,7 @@ import type { QueueContext } from './context.ts';
 import { createQueueParent, notDone } from './generation.ts';
 import { byPosition, type ElementName, entryOf } from './layout.ts';
 import { enqueueAll, inBatches, type Move } from './moves.ts';
+import type { ViewMemory } from './view-memory.ts';
 
 /** The maximum number of elements that one call moves. */
 const MAX_BATCH = 100;
@@ -18,10 +19,8 @@ const MAX_BATCH = 100;
 /** The pause before an element that `entries` has rejected is tried again, in ms. */
 const BLOCKED_PAUSE = 1000;
 
-/** Times are on the monotonic clock. */
-interface Delayed {
-  readonly name: string;
-  readonly entry: ElementName;
+/** Times are on the monotonic clock. The rest of its name is parsed again when it is due, which saves memory. */
+interface Delayed extends Pick<ElementName, 'name' | 'priority' | 'sequence'> {
   readonly seenAt: number;
   readonly readyAt: number;
 }
@@ -58,7 +57,7 @@ export class Delays {
   readonly listing: ChildCache;
   readonly #context: QueueContext;
   readonly #resume: (entry: ElementName) => void;
-  readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byPosition(a.entry, b.entry));
+  readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byPosition(a, b));
   /** The monotonic clock minus the ensemble's time. */
   #offset: number;
   /** The time has been read after the elements that were seen up to this moment. */
@@ -67,17 +66,22 @@ export class Delays {
   #isBlocked = false;
 
   /** `resume` takes a due element with an ordering key, which is in `entries` already. */
-  constructor(context: QueueContext, resume: (entry: ElementName) => void) {
+  constructor(context: QueueContext, memory: ViewMemory, resume: (entry: ElementName) => void) {
     this.#context = context;
     this.#resume = resume;
     this.#offset = this.#currentOffset;
-    this.listing = new ChildCache(context, context.parents.delayed, {
-      added: (name) => {
-        const entry = entryOf(name);
-        if (entry?.keyPrefix === '') this.add(entry);
+    this.listing = new ChildCache(
+      context,
+      context.parents.delayed,
+      {
+        added: (name) => {
+          const entry = entryOf(name);
+          if (entry?.keyPrefix === '') this.add(entry);
+        },
+        removed: (name) => this.remove(name),
       },
-      removed: (name) => this.remove(name),
-    });
+      memory,
+    );
   }
 
   add(entry: ElementName): void {
@@ -121,7 +125,9 @@ export class Delays {
     if (this.#waiting.top !== undefined) await learnTime(context, signal);
     if (this.#hasStepped) await inSlices(context, this.#reschedule());
     const now = context.clock.now();
-    const due = this.#waiting.first(MAX_BATCH, ({ readyAt }) => readyAt <= now);
+    const due = this.#waiting
+      .first(MAX_BATCH, ({ readyAt }) => readyAt <= now)
+      .map(({ name, seenAt }) => ({ name, seenAt, entry: entryOf(name)! }));
     // An element that is due well before it has been seen for its delay might have been put after a set-back.
     if (due.some(({ seenAt, entry }) => seenAt > this.#confirmedAt && seenAt + entry.delay > now + CLOCK_TOLERANCE)) {
       const time = timeOf(context);
@@ -162,8 +168,8 @@ export class Delays {
 
   *#reschedule(): SlicedWork {
     this.#offset = this.#currentOffset;
-    for (const { entry, seenAt } of this.#waiting.all()) {
-      this.#schedule(entry, seenAt);
+    for (const { name, seenAt } of this.#waiting.all()) {
+      this.#schedule(entryOf(name)!, seenAt);
       yield;
     }
   }
@@ -171,7 +177,8 @@ export class Delays {
   #schedule(entry: ElementName, seenAt: number): void {
     this.#waiting.add({
       name: entry.name,
-      entry,
+      priority: entry.priority,
+      sequence: entry.sequence,
       seenAt,
       readyAt: Math.min(entry.due + this.#offset, seenAt + entry.delay),
     });

@@ -18,6 +18,7 @@ import type { Fence } from '../runtime/fence.ts';
 import { countWrite, registerFence, workUnder } from '../runtime/fence.ts';
 import { runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
+import { checkRequestSize, LEAST_OPERATION } from '../runtime/request-size.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
 import { acceptJob, delayShutdown, overdueSignal } from '../runtime/shutdown.ts';
 import type { Claim } from './claim.ts';
@@ -224,6 +225,7 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async done(operations: readonly MultiOperation[] = []): Promise<void> {
     if (!Array.isArray(operations)) throw badArgument(`done takes an array of operations, not ${show(operations)}`);
+    checkRequestSize(this.#claim.context.session, operations.length * LEAST_OPERATION, this.#claim.path);
     const copies = operations.map(copyOfOperation);
     const check = (): void => {
       const what = 'the job has timed out or failed, so its operations were not applied';

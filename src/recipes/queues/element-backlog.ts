@@ -12,6 +12,7 @@ import { Delays } from './delays.ts';
 import { byPosition, type ElementName, entryOf, hasKey } from './layout.ts';
 import type { Rejections } from './rejections.ts';
 import { type Candidate, Subqueues } from './subqueues.ts';
+import { ViewMemory } from './view-memory.ts';
 
 /** An unused backlog drops its watches after between one and two times this long, in ms. */
 const IDLE = 5 * 60_000;
@@ -21,7 +22,8 @@ export class ElementBacklog {
   readonly #context: QueueContext;
   readonly #free = new NamedHeap<Candidate>((a, b) => byPosition(a, b) || (a.promotion ?? 0) - (b.promotion ?? 0));
   /** The available elements that the last caller skipped. They are not in `#free`, so that no search passes them again. */
-  readonly #skipped = new Map<string, ElementName>();
+  readonly #skipped = new Set<string>();
+  #isSkipped: ((name: string) => boolean) | undefined;
   readonly #entries: ChildCache;
   readonly #taken: ChildCache;
   readonly #delays: Delays;
@@ -37,14 +39,20 @@ export class ElementBacklog {
 
   private constructor(context: QueueContext) {
     const update = (name: string): void => this.#update(name);
+    const memory = new ViewMemory(this, context.session);
     this.#context = context;
-    this.#entries = new ChildCache(context, context.parents.entries, {
-      added: (name) => this.#added(name),
-      removed: (name) => this.#removed(name),
-    });
+    this.#entries = new ChildCache(
+      context,
+      context.parents.entries,
+      {
+        added: (name) => this.#added(name),
+        removed: (name) => this.#removed(name),
+      },
+      memory,
+    );
     this.#taken = new ChildCache(context, context.parents.taken, { added: update, removed: update });
     this.#subqueues = new Subqueues(context, this.#entries, update);
-    this.#delays = new Delays(context, (entry) => this.#subqueues.promote(entry));
+    this.#delays = new Delays(context, memory, (entry) => this.#subqueues.promote(entry));
     // Read claims before elements, so that an element completed in between is in neither list.
     this.#listings = [this.#taken, this.#entries, this.#delays.listing];
   }
@@ -95,7 +103,8 @@ export class ElementBacklog {
         await this.#refresh(signal);
         if (await this.#delays.release(signal)) await this.#refresh(signal);
         if (!this.#subqueues.isSettled) await this.#subqueues.settle(signal);
-        const found = this.#firstExcept(count, rejections.skipped(this.#entries));
+        const state = { entries: this.#entries, taken: this.#taken.names, latest: this.#subqueues.latest };
+        const found = this.#firstExcept(count, rejections.skipped(state));
         if (wantsSuccessors && found.some(({ keyPrefix }) => keyPrefix !== '') && this.#follow()) continue;
         if (found.length > 0 || this.#subqueues.isSettled) return found;
       }
@@ -146,18 +155,15 @@ export class ElementBacklog {
   }
 
   #firstExcept(count: number, isSkipped: (name: string) => boolean): ElementName[] {
-    for (const entry of this.#skipped.values()) {
-      if (isSkipped(entry.name)) continue;
-      this.#skipped.delete(entry.name);
-      this.#free.add(entry);
-    }
+    if (isSkipped !== this.#isSkipped) for (const name of this.#skipped) if (!isSkipped(name)) this.#update(name);
+    this.#isSkipped = isSkipped;
     const found = this.#free.first(count, ({ name }) => !isSkipped(name));
     if (found.length === count) return found;
     // Either these are all, or the next one is skipped.
     found.length = 0;
     for (let entry = this.#free.top; entry !== undefined && found.length < count; entry = this.#free.top) {
       this.#free.remove(entry.name);
-      if (isSkipped(entry.name)) this.#skipped.set(entry.name, entry);
+      if (isSkipped(entry.name)) this.#skipped.add(entry.name);
       else found.push(entry);
     }
     for (const entry of found) this.#free.add(entry);

@@ -49,6 +49,7 @@ export interface ElementName {
   readonly keyPrefix: string;
   /** From 0 (highest) to 999. */
   readonly priority: number;
+  /** That of a dead letter is rounded, because it has 22 digits: see {@link byNumber}. */
   readonly sequence: number;
   /** The number of attempts before the element got this name. Meaningless in `set-aside`. */
   readonly attempts: number;
@@ -100,9 +101,20 @@ export function entryOf(name: string): ElementName | undefined {
 /** Whether the element with this name has an ordering key. */
 export const hasKey = (name: string): boolean => name.startsWith(KEY_PREFIX);
 
+/** The `keyPrefix` of an element that has one. */
+export const keyPrefixOf = (name: string): string => name.slice(0, name.indexOf('-', KEY_PREFIX.length) + 1);
+
+type Position = Pick<ElementName, 'priority' | 'sequence'>;
+
 /** The order in which elements are taken. The difference has 32 bits, so that negative numbers come last. */
-export const byPosition = (a: ElementName, b: ElementName): number =>
+export const byPosition = (a: Position, b: Position): number =>
   a.priority - b.priority || (a.sequence - b.sequence) | 0;
+
+const numberIn = ({ name }: ElementName): string => name.slice(name.lastIndexOf('-') + 1);
+
+/** Compares the sequence numbers of any two elements exactly. */
+export const byNumber = (a: ElementName, b: ElementName): number =>
+  a.sequence - b.sequence || Number(BigInt(numberIn(a)) - BigInt(numberIn(b)));
 
 /** For a create that has failed because the parent's counter produced a name in use. */
 export function outOfNames(directory: string, cause?: unknown): ZabError {

@@ -2,21 +2,24 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
-import { synced } from '../runtime/retry.ts';
+import { checkRequestSize } from '../runtime/request-size.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import { type Next, operationsOf, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
-import { type CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
+import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
 import { markersOf } from './context.ts';
+import { type Blocked, EarlyAnswers } from './early-answers.ts';
 import { inCallOrder } from './id-order.ts';
-import { indexPath, inspectId, statOf } from './ids.ts';
+import { indexPath, statOf } from './ids.ts';
 import {
   type Batch,
   bytesOf,
   type Capacity,
   capacityOf,
+  leastBytesOf,
+  type Put,
   type PutResult,
   planPuts,
   type QueuePart,
@@ -25,24 +28,22 @@ import {
 import { repairQueue } from './repair.ts';
 import { retryInQueue } from './retry-in-queue.ts';
 
-/** `refusals` counts the refused plans that would have stored the batch. */
-type Put = WriteCall<CallTerms & { readonly batch: Batch; refusals: number }>;
-
-/** Stores a batch after the session's earlier ones. `waits` says that the call blocks while the queue is full. */
+/** Stores a batch after the session's earlier ones. */
 export function submitPut(queue: QueuePart, batch: Batch, waits: boolean, options?: WriteOptions): Promise<PutResult> {
   const { source, path, parents, clock, limit } = queue;
   const cause = (): unknown => (writer.planner.isFull ? `the queue is full at its limit of ${limit}` : undefined);
-  const write = { batch, bytes: bytesOf(parents, batch), isBlind: limit === Number.POSITIVE_INFINITY, refusals: 0 };
+  const isBlind = limit === Number.POSITIVE_INFINITY;
+  const write = { batch, bytes: bytesOf(parents, batch), isBlind, waits, refusals: 0 };
   const call: Put = new WriteCall(write, { clock, source, path, cause }, options);
-  const writer = Writer.of<Put, Producer>(source, `puts ${limit} ${waits} ${path}`, () => new Producer(queue, waits));
+  const writer = Writer.of<Put, Producer>(source, `puts ${limit} ${path}`, () => new Producer(queue));
   const result = writer.submit<PutResult>(call);
-  if (waits && !write.isBlind) call.watchFence();
-  if (batch.id === undefined) return result;
-  return inCallOrder(queue, { id: batch.id.id, isRemoval: false }, (removal) => {
-    if (removal === undefined) writer.planner.watchId(call);
-    else writer.postpone(call, removal);
+  if (waits && !isBlind) call.watchFence();
+  const admit = (removal?: Promise<unknown>): Promise<PutResult> => {
+    const until = writer.planner.admit(call, removal);
+    if (until !== undefined) writer.postpone(call, until);
     return result;
-  });
+  };
+  return batch.id === undefined ? admit() : inCallOrder(queue, { id: batch.id.id, isRemoval: false }, admit);
 }
 
 /** Plans the puts of a session. They have one lane, so they keep their order and never compete for capacity. */
@@ -53,18 +54,17 @@ class Producer implements Planner<Put, Capacity> {
   /** Whether the last plan found no room, for the error of a timeout. */
   isFull = false;
   readonly #queue: QueuePart;
-  readonly #waits: boolean;
-  /** The pending puts with an id that has not been looked up while the queue was full. */
-  readonly #unchecked = new Set<Put>();
-  /** The round that waits for capacity, and how much it needs. */
-  #blocked: { readonly round: Round<Put>; readonly count: number } | undefined;
+  readonly #early: EarlyAnswers;
+  #blocked: Blocked | undefined;
+  /** Resolves when the postponed puts that no later one may pass are back in the lane. */
+  #gate: Promise<unknown> | undefined;
 
-  constructor(queue: QueuePart, waits: boolean) {
+  constructor(queue: QueuePart) {
     this.path = queue.path;
     this.clock = queue.clock;
     this.markers = markersOf(queue);
     this.#queue = queue;
-    this.#waits = waits;
+    this.#early = new EarlyAnswers(queue, () => this.#blocked);
   }
 
   source(): Session | KeptSession {
@@ -90,7 +90,7 @@ class Producer implements Planner<Put, Capacity> {
     const attempt = async (): Promise<true | undefined> => {
       this.#blocked = undefined;
       await round.commit();
-      this.#ignoreUsedIds();
+      this.#early.look();
       return this.#mustWait ? undefined : true;
     };
     if (await attempt()) return;
@@ -103,6 +103,8 @@ class Producer implements Planner<Put, Capacity> {
     const calls = (round.calls = this.#firstOf(round.calls, capacity));
     const batches = calls.map(({ write }) => write.batch);
     const context = await this.#queue.contextIn(session, signal);
+    // The limit of a kept session can have been unknown at the call. A large batch is alone in its plan.
+    checkRequestSize(session, (batches[0].elements.length - 1) * leastBytesOf(context.parents, ''), this.path);
     const indexes = batches.flatMap(({ id }) => (id === undefined ? [] : indexPath(context.parents, id.id)));
     // A sync validates the ignored puts. With checks, each completion of such an element would fail the whole batch.
     if (
@@ -119,9 +121,10 @@ class Producer implements Planner<Put, Capacity> {
       .filter(({ call }) => !call.isOver);
     const stored = puts.filter(({ result }) => result === 'stored');
     const isFull = planned.puts[0].result === 'full';
-    this.isFull = isFull && this.#waits;
+    const { waits } = calls[0].write;
+    this.isFull = isFull && waits;
     this.#blocked = this.isFull ? { round, count: batches[0].elements.length } : undefined;
-    if (isFull && indexes.length > 0 && !this.#waits) {
+    if (isFull && indexes.length > 0 && !waits) {
       // The element that filled the queue can be one with the same id, which was completed before its lookup.
       const { free, version } = await this.read(round);
       if (free > 0 || version !== capacity.version) return undefined;
@@ -130,7 +133,7 @@ class Producer implements Planner<Put, Capacity> {
       stored: true,
       ignored: beforeSync !== undefined && stored.length === 0,
       repeated: puts.length === calls.length,
-      full: isFull && !this.#waits,
+      full: isFull && !waits,
       deferred: false,
     };
     for (const { call, result } of puts) call.answer = { value: result };
@@ -147,14 +150,21 @@ class Producer implements Planner<Put, Capacity> {
   }
 
   ended(call: Put): void {
-    this.#unchecked.delete(call);
+    this.#early.delete(call);
     if (!this.#mustWait) this.#blocked?.round.abort();
   }
 
-  /** Makes sure that a put does not wait for capacity if its id is in use. */
-  watchId(call: Put): void {
-    if (!call.isOver) this.#unchecked.add(call);
-    this.#ignoreUsedIds();
+  /**
+   * Takes a new put, and returns what it must wait for outside the lane. That is the `removal` of its id, and any earlier
+   * put with an ordering key that waits for one.
+   */
+  admit(call: Put, removal: Promise<unknown> | undefined): Promise<unknown> | undefined {
+    if (removal === undefined) this.#early.add(call);
+    else void removal.then(() => this.#early.add(call));
+    if (this.#gate === undefined && (removal === undefined || call.write.batch.keyPrefix === '')) return removal;
+    const gate = (this.#gate = Promise.all([this.#gate, removal]).then(() => {}));
+    void gate.then(() => this.#gate === gate && (this.#gate = undefined));
+    return gate;
   }
 
   /** If the blocked call ends, the next one inherits its place in the wait queue, unless it needs less capacity. */
@@ -164,25 +174,13 @@ class Producer implements Planner<Put, Capacity> {
     return (first?.write.batch.elements.length ?? 0) >= this.#blocked.count;
   }
 
-  #ignoreUsedIds(): void {
-    if (this.#blocked === undefined) return;
-    const { session } = this.#blocked.round;
-    for (const call of this.#unchecked)
-      synced(session, this.path)
-        .then(() => inspectId({ ...this.#queue, session }, call.write.batch.id!.id))
-        .then(({ isFree }) => isFree || call.transaction !== undefined || call.settle({ value: 'ignored' }))
-        // The put's own round looks again, and reports the error.
-        .catch(() => {});
-    this.#unchecked.clear();
-  }
-
   /** The calls that fit into one transaction and, if they would wait, into the free capacity. At least one. */
   #firstOf(calls: readonly Put[], { free }: Capacity): readonly Put[] {
     let [count, bytes] = [0, 0];
     const end = calls.findIndex((call) => {
       count += call.write.batch.elements.length;
       bytes += call.bytes;
-      return bytes > SHARED_BYTES || (this.#waits && count > free);
+      return bytes > SHARED_BYTES || (call.write.waits && count > free);
     });
     return end < 0 ? calls : calls.slice(0, Math.max(1, end));
   }

@@ -2,17 +2,19 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { LEAST_CREATE, LEAST_OPERATION } from '../runtime/request-size.ts';
 import { hasCode, retried } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
+import type { CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import { childPath, createAndDelete } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { learnTime } from './delays.ts';
 import { createQueueParent } from './generation.ts';
 import { sweepIdsIfDue } from './id-upkeep.ts';
 import { type CallerId, indexPath, inspectId, link } from './ids.ts';
-import { delayedPrefix, type ElementName, entryPrefix, type QueueParents } from './layout.ts';
+import { delayedPrefix, type ElementName, entryPrefix, idsOf, type QueueParents } from './layout.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
 
 /* Turns puts into operations, for `Queue.put` and for `tx.put`. */
@@ -47,6 +49,9 @@ export interface Batch {
   readonly confirm?: (isFree: boolean) => boolean;
 }
 
+/** A put that `waits` blocks while the queue is full. `refusals` counts the refused plans that would have stored it. */
+export type Put = WriteCall<CallTerms & { readonly batch: Batch; readonly waits: boolean; refusals: number }>;
+
 /**
  * `ignored`: the id is in use. `repeated`: an earlier put of the same plan has it. `full`: the elements do not fit.
  * `deferred`: they are left to a later plan.
@@ -74,6 +79,9 @@ export interface Capacity {
 
 export const UNBOUNDED: Capacity = { free: Number.POSITIVE_INFINITY };
 
+/** The most ids that are looked up at a time. */
+export const MAX_LOOKUPS = 1024;
+
 /** The most bytes that one code unit of an id takes in a path or in JSON. */
 const ID_UNIT_BYTES = 6;
 
@@ -83,6 +91,14 @@ export function bytesOf({ entries }: QueueParents, { elements, keyPrefix, id }: 
   const ofLink = id === undefined ? 0 : 4 * overhead + 3 * ID_UNIT_BYTES * id.id.length;
   return elements.reduce((sum, { length }) => sum + length + overhead, ofLink);
 }
+
+/** The least that an element takes in a request, in bytes. */
+export const leastBytesOf = ({ entries }: QueueParents, { length }: Uint8Array | string): number =>
+  LEAST_CREATE + entries.length + length;
+
+/** The same for the put of one element. One with an id can turn out to be only a check of an element or of the id. */
+export const leastBytesOfPut = (parents: QueueParents, { elements: [data], id }: Batch): number =>
+  id === undefined ? leastBytesOf(parents, data) : LEAST_OPERATION + idsOf(parents).length;
 
 export async function capacityOf(context: QueueContext, limit: number, signal: AbortSignal): Promise<Capacity> {
   const { session, parents } = context;
@@ -108,9 +124,10 @@ export async function planPuts(
 ): Promise<PlannedPuts | typeof CONFLICT> {
   const hasIds = batches.some(({ id }) => id !== undefined);
   if (hasIds) await sweepIdsIfDue(context, signal);
-  const states = hasIds
-    ? await Promise.all(batches.map((batch) => batch.id && inspectId(context, batch.id.id, signal, batch)))
-    : [];
+  const inspect = (batch: Batch) => batch.id && inspectId(context, batch.id.id, signal, batch);
+  const states: Awaited<ReturnType<typeof inspect>>[] = [];
+  while (hasIds && states.length < batches.length)
+    states.push(...(await Promise.all(batches.slice(states.length, states.length + MAX_LOOKUPS).map(inspect))));
   const storedIds = new Set<string>();
   const deferredIds = new Set<string>();
   let count = 0;

@@ -20,6 +20,7 @@ import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
 import { mayHold } from '../runtime/lease.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
+import { checkRequestSize } from '../runtime/request-size.ts';
 import { retried } from '../runtime/retry.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { warn, warnOfException, warnOfUnheard } from '../runtime/warnings.ts';
@@ -45,7 +46,7 @@ import { forLog, namesOf } from './ids.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
 import { storedKey, withHeader } from './ordering-keys.ts';
 import { submitPut } from './producer.ts';
-import type { Batch, PutResult, QueuePart } from './puts.ts';
+import { type Batch, leastBytesOf, type PutResult, type QueuePart } from './puts.ts';
 import { Rejections } from './rejections.ts';
 import { removeElement } from './removal.ts';
 import { QUEUE_PARTS } from './transacted.ts';
@@ -68,7 +69,7 @@ export interface QueueOptions<T, Input = T> {
   readonly limit?: number | undefined;
   /**
    * How long this consumer leaves an element that its codec rejects to other consumers, in ms. It then dead-letters the
-   * element. With 0 it does so at once.
+   * element. With 0 it does so at once. The time stands still while another consumer is busy with earlier elements.
    *
    * @default 5 minutes
    */
@@ -232,14 +233,16 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     await this.#put(elements, checkOptions(QUEUE_USAGES.putAll, options, this.#path), true);
   }
 
-  /** Appends an element unless the queue is full. Resolves to true if it was stored, or if its id is in use. */
+  /**
+   * Appends an element unless the queue is full, or an earlier `putAll` of the session waits for more room. Resolves to
+   * true if it was stored, or if its id is in use.
+   */
   async tryPut(
     element: Input,
     options?: Omit<PutWithIdOptions, 'id'> & { readonly id?: string | undefined } & WriteOptions,
   ): Promise<boolean> {
     checkOptions(QUEUE_USAGES.put, options, this.#path);
-    // Without a limit nothing waits, and all puts keep their order.
-    return (await this.#put([element], options, this.#limit === Number.POSITIVE_INFINITY)) !== 'full';
+    return (await this.#put([element], options, false)) !== 'full';
   }
 
   /**
@@ -408,9 +411,17 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     }
     if (elements.length > this.#limit)
       throw badArgument(`${elements.length} elements exceed the limit of ${this.#limit}`, this.#path);
-    const values = elements.map((element) => encoded(this.#codec, element, this.#path));
+    let bytes = 0;
+    const stored = elements.map((element) => {
+      // The session reports the exact size of a single element.
+      checkRequestSize(this.#source, bytes, this.#path);
+      const value = encoded(this.#codec, element, this.#path);
+      const data = key === undefined ? value : withHeader(key, value);
+      bytes += leastBytesOf(this.#parents, data);
+      return data;
+    });
     return {
-      elements: key === undefined ? values : values.map((value) => withHeader(key, value)),
+      elements: stored,
       keyPrefix: key?.keyPrefix ?? '',
       priority,
       delay: checkedDelay(delay),
@@ -467,6 +478,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   #decode(claim: Claim): Decoding<T> {
     const data = claim.payload;
+    this.#rejections.holds(claim);
     try {
       // The value might alias these bytes, and the claim might have to store them again.
       return { value: decoded(this.#codec, copyOfData(data), claim.path) };

@@ -10,7 +10,7 @@ import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { statOf } from './ids.ts';
-import type { ElementName } from './layout.ts';
+import { type ElementName, entryOf, keyPrefixOf } from './layout.ts';
 
 /*
  * The elements of one ordering key form a *subqueue*. All of them are in `entries`, and consumers claim only its
@@ -28,7 +28,7 @@ import type { ElementName } from './layout.ts';
 
 /** The number of czxids that are read at a time over the network, and in process without yielding. */
 const PAGE = 256;
-/** The most czxids of one subqueue that a search reads before it serves the other keys. */
+/** The most czxids that a search reads before it serves the heads that it has. */
 const STEP = 4096;
 
 /** An element that can be claimed. */
@@ -38,33 +38,51 @@ export interface Candidate extends ElementName {
 }
 
 interface Ranked {
-  readonly entry: ElementName;
+  readonly name: string;
+  readonly sequence: number;
   readonly czxid: Long;
 }
 
 /** An element that is gone comes first until the view has lost it too, because it might have been postponed. */
-const rankedBy = (entry: ElementName, stat: Stat | null | undefined): Ranked => ({
-  entry,
+const rankedBy = (name: string, stat?: Stat | null): Ranked => ({
+  name,
+  sequence: entryOf(name)!.sequence,
   czxid: stat?.czxid ?? ZXID_NONE,
 });
 
-const byArrival = (a: Ranked, b: Ranked): number =>
-  compareZxid(a.czxid, b.czxid) || (a.entry.sequence - b.entry.sequence) | 0;
+const byArrival = (a: Ranked, b: Ranked): number => compareZxid(a.czxid, b.czxid) || (a.sequence - b.sequence) | 0;
 
-/** Its lists can still have elements that are gone. */
+/**
+ * Its lists can still have elements that are gone. Every element of a backlog can have a key of its own, so a list is
+ * undefined while it is empty.
+ */
 class Subqueue {
   /** The number of its elements, and of those that are postponed. */
   size = 0;
   postponed = 0;
   /** The earliest elements: those whose czxids are known, and the others. */
-  readonly ranked = new Heap(byArrival);
-  unread: ElementName[] = [];
+  ranked: Heap<Ranked> | undefined;
+  unread: string[] | undefined;
   /** The elements that have appeared since those were chosen. */
-  later: ElementName[] = [];
-  /** The name of its head, which is in none of the lists. */
-  head: string | undefined;
+  later: string[] | undefined;
+  /** It is in none of the lists. */
+  head: Candidate | undefined;
   /** Whether it has had a head. */
   hasStarted = false;
+
+  rank(element: Ranked): void {
+    (this.ranked ??= new Heap(byArrival)).push(element);
+  }
+
+  /** The name of the earliest ranked element. */
+  get next(): string | undefined {
+    return this.ranked?.items[0].name;
+  }
+
+  dropNext(): void {
+    this.ranked?.pop();
+    if (this.ranked?.items.length === 0) this.ranked = undefined;
+  }
 }
 
 /** One session's view of the subqueues of a queue. */
@@ -74,11 +92,14 @@ export class Subqueues {
   readonly #peek: SessionInternals['peek'];
   readonly #promoted: (name: string) => void;
   readonly #subqueues = new SteadyMap<string, Subqueue>();
-  /** The heads by name, except those that are not due yet. */
-  readonly #heads = new SteadyMap<string, Candidate>();
+  /** The postponed heads that are due, by name. Between the events of a move, a subqueue can have two. */
+  readonly #resumed = new SteadyMap<string, Candidate>();
   /** The subqueues that might lack a head. */
   readonly #changed = new Set<Subqueue>();
-  /** The latest sequence number in `entries`. */
+  /** The subqueues with `unread` elements. The shortest is read first, so that a long one delays no other key. */
+  readonly #unsorted = new Heap<Subqueue>((a, b) => a.unread!.length - b.unread!.length);
+  /** The number of further ones, which are out of that heap while a page is read. */
+  #reading = 0;
   #latest = 0;
   #promotions = 0;
 
@@ -92,33 +113,41 @@ export class Subqueues {
 
   /** Whether every subqueue has its head. */
   get isSettled(): boolean {
-    return this.#changed.size === 0;
+    return this.#changed.size + this.#unsorted.items.length === 0;
   }
 
+  /** The latest sequence number in `entries`. */
+  get latest(): number {
+    return this.#latest;
+  }
+
+  /** Undefined unless the element is a head, and is due. */
   head(name: string): Candidate | undefined {
-    return this.#heads.get(name);
+    const head = this.#subqueues.get(keyPrefixOf(name))?.head;
+    return head?.name === name ? head : this.#resumed.get(name);
   }
 
   /** Takes every new element, with or without a key. */
-  add(entry: ElementName): void {
+  add({ name, keyPrefix, sequence, due }: ElementName): void {
     // The numbers start again if an operator deletes `entries`.
-    this.#latest = Math.max(this.#entries.size > 1 ? this.#latest : 0, entry.sequence);
-    if (entry.keyPrefix === '') return;
-    const subqueue = this.#subqueues.getOrInsertComputed(entry.keyPrefix, () => new Subqueue());
+    this.#latest = Math.max(this.#entries.size > 1 ? this.#latest : 0, sequence);
+    if (keyPrefix === '') return;
+    const subqueue = this.#subqueues.getOrInsertComputed(keyPrefix, () => new Subqueue());
     subqueue.size++;
-    if (entry.due > 0) subqueue.postponed++;
+    if (due > 0) subqueue.postponed++;
+    else if (subqueue.later === undefined) subqueue.later = [name];
     // A key that is stuck must not accumulate the elements that were removed behind its head.
-    else if (subqueue.later.push(entry) > 2 * subqueue.size) subqueue.later = subqueue.later.filter(this.#exists);
+    else if (subqueue.later.push(name) > 2 * subqueue.size) subqueue.later = subqueue.later.filter(this.#exists);
     this.#changed.add(subqueue);
   }
 
-  remove(entry: ElementName): void {
-    const subqueue = this.#subqueues.get(entry.keyPrefix)!;
-    this.#heads.delete(entry.name);
-    if (subqueue.head === entry.name) subqueue.head = undefined;
-    if (entry.due > 0) subqueue.postponed--;
+  remove({ name, keyPrefix, due }: ElementName): void {
+    const subqueue = this.#subqueues.get(keyPrefix)!;
+    this.#resumed.delete(name);
+    if (subqueue.head?.name === name) subqueue.head = undefined;
+    if (due > 0) subqueue.postponed--;
     if (--subqueue.size > 0) return void this.#changed.add(subqueue);
-    this.#subqueues.delete(entry.keyPrefix);
+    this.#subqueues.delete(keyPrefix);
     this.#changed.delete(subqueue);
   }
 
@@ -127,25 +156,26 @@ export class Subqueues {
    * busy keys alternate, and a long backlog starves no other.
    */
   promote(entry: ElementName): void {
-    if (this.#heads.has(entry.name)) return;
+    if (this.#resumed.has(entry.name)) return;
     const subqueue = this.#subqueues.get(entry.keyPrefix)!;
-    const head = subqueue.hasStarted ? { ...entry, sequence: this.#latest, promotion: ++this.#promotions } : entry;
+    subqueue.head = subqueue.hasStarted ? { ...entry, sequence: this.#latest, promotion: ++this.#promotions } : entry;
     subqueue.hasStarted = true;
-    subqueue.head = entry.name;
-    this.#heads.set(entry.name, head);
+    if (entry.due > 0) this.#resumed.set(entry.name, subqueue.head);
     this.#promoted(entry.name);
   }
 
   /**
-   * Finds the heads of the subqueues that have changed. A long subqueue can need several calls. No listing may be
-   * applied meanwhile, because a part of one is no view.
+   * Finds the heads of the subqueues that have changed. A long backlog can need several calls, and one that is aborted
+   * keeps what it has read. No listing may be applied meanwhile, because a part of one is no view.
    */
   async settle(signal: AbortSignal): Promise<void> {
-    const subqueues: Subqueue[] = [];
-    await inSlices(this.#context, this.#collect(subqueues));
-    if (subqueues.length === 0) return;
-    const entries = subqueues.flatMap(({ unread }) => unread.slice(-STEP));
-    await inSlices(this.#context, this.#rank(subqueues, (await this.#withCzxids(entries, signal)).values()));
+    const context = this.#context;
+    await inSlices(context, this.#findHeads());
+    const size = this.#peek ? THRESHOLDS.recipeSliceItems : PAGE;
+    for (let count = 0; count < STEP && this.#unsorted.items.length > 0; count += size) {
+      await nextSlice(context);
+      await this.#readPage(size, signal);
+    }
   }
 
   /**
@@ -153,77 +183,86 @@ export class Subqueues {
    * heads of the other subqueues, and gives up unless `mayPass` accepts the number of those that stay unknown.
    */
   successorOf(head: ElementName, mayPass: (unknown: number) => boolean): ElementName | undefined {
-    let unknown = 0;
+    const passes = (): boolean => mayPass(this.#unsorted.items.length + this.#reading);
     for (const changed of this.#changed) {
-      if (!mayPass(unknown)) return undefined;
-      if (!this.#findHead(changed)) unknown++;
+      if (!passes()) return undefined;
+      this.#findHead(changed);
     }
     const subqueue = this.#subqueues.get(head.keyPrefix);
-    if (subqueue?.head !== head.name || subqueue.postponed > Number(head.due > 0) || !mayPass(unknown))
-      return undefined;
-    return this.#rankEvident(subqueue) ? subqueue.ranked.items[0]?.entry : undefined;
+    if (subqueue?.head?.name !== head.name || subqueue.postponed > Number(head.due > 0) || !passes()) return undefined;
+    const next = this.#nextOf(subqueue);
+    return next === undefined ? undefined : entryOf(next);
   }
 
-  readonly #exists = ({ name }: ElementName): boolean => this.#entries.has(name);
+  readonly #exists = (name: string): boolean => this.#entries.has(name);
 
-  /** Collects the subqueues whose head is not evident. */
-  *#collect(subqueues: Subqueue[]): SlicedWork {
-    for (const subqueue of [...this.#changed]) {
-      if (!this.#findHead(subqueue)) subqueues.push(subqueue);
-      yield;
-    }
+  *#findHeads(): SlicedWork {
+    for (const subqueue of [...this.#changed]) yield this.#findHead(subqueue);
   }
 
-  *#rank(subqueues: readonly Subqueue[], read: Iterator<Ranked>): SlicedWork {
-    for (const subqueue of subqueues) {
-      // The elements stay in `unread` until all are ranked, because `successorOf` can run between two slices.
-      const count = Math.min(subqueue.unread.length, STEP);
-      for (let i = 0; i < count; i++) yield subqueue.ranked.push(read.next().value);
-      subqueue.unread.length -= count;
-      this.#findHead(subqueue);
-    }
-  }
-
-  /** Returns false if that needs the czxids of the elements in `unread`. */
-  #findHead(subqueue: Subqueue): boolean {
-    if (subqueue.head === undefined && subqueue.postponed === 0) {
-      if (!this.#rankEvident(subqueue)) return false;
-      const first = subqueue.ranked.pop();
-      if (first !== undefined) this.promote(first.entry);
-    }
+  /** If that needs czxids, it is repeated when they have been read. */
+  #findHead(subqueue: Subqueue): void {
     this.#changed.delete(subqueue);
-    return true;
+    const lacksHead = subqueue.head === undefined && subqueue.postponed === 0;
+    if (!lacksHead) return;
+    const only = subqueue.size === 1 ? subqueue.later?.find(this.#exists) : undefined;
+    // Its other lists have only elements that are gone.
+    if (only !== undefined) subqueue.later = subqueue.ranked = undefined;
+    const next = only ?? this.#nextOf(subqueue);
+    if (next === undefined) return;
+    subqueue.dropNext();
+    this.promote(entryOf(next)!);
   }
 
-  /** Brings the earliest element after the head to the top of `ranked`. Returns false if that needs a request. */
-  #rankEvident(subqueue: Subqueue): boolean {
-    const { ranked } = subqueue;
-    while (ranked.items.length > 0 && !this.#exists(ranked.items[0].entry)) ranked.pop();
-    if (ranked.items.length > 0 || subqueue.unread.length > 0) return subqueue.unread.length === 0;
-    const entries = subqueue.later.splice(0).filter(this.#exists);
-    if (entries.length === 1) ranked.push({ entry: entries[0], czxid: ZXID_NONE });
-    else if (this.#peek === undefined || entries.length > Math.min(PAGE, THRESHOLDS.recipeSliceItems))
-      subqueue.unread = entries;
-    else for (const entry of entries) ranked.push(rankedBy(entry, this.#peek(this.#pathOf(entry))?.stat));
-    return subqueue.unread.length === 0;
+  /** The earliest element after the head. Undefined if there is none, or if the subqueue must be sorted first. */
+  #nextOf(subqueue: Subqueue): string | undefined {
+    if (subqueue.unread !== undefined) return undefined;
+    while (subqueue.next !== undefined && !this.#exists(subqueue.next)) subqueue.dropNext();
+    if (subqueue.next !== undefined) return subqueue.next;
+    const names = subqueue.later?.filter(this.#exists) ?? [];
+    subqueue.later = undefined;
+    if (names.length <= 1) for (const name of names) subqueue.rank(rankedBy(name));
+    else if (this.#peek !== undefined && names.length <= Math.min(PAGE, THRESHOLDS.recipeSliceItems))
+      for (const name of names) subqueue.rank(rankedBy(name, this.#peek(this.#pathOf(name))?.stat));
+    else {
+      subqueue.unread = names;
+      this.#unsorted.push(subqueue);
+    }
+    return subqueue.next;
   }
 
-  readonly #pathOf = ({ name }: ElementName): string => childPath(this.#context.parents.entries, name);
+  #pathOf(name: string): string {
+    return childPath(this.#context.parents.entries, name);
+  }
 
-  async #withCzxids(entries: readonly ElementName[], signal: AbortSignal): Promise<Ranked[]> {
-    const context = this.#context;
-    const peek = this.#peek;
-    const size = peek ? THRESHOLDS.recipeSliceItems : PAGE;
-    const all: Ranked[] = [];
-    for (let from = 0; from < entries.length; from += size) {
-      await nextSlice(context);
-      const page = entries.slice(from, from + size);
-      const paths = page.map(this.#pathOf);
+  /** Ranks up to `size` unread elements. */
+  async #readPage(size: number, signal: AbortSignal): Promise<void> {
+    const parts = new Map<Subqueue, string[]>();
+    for (let left = size; left > 0 && this.#unsorted.items.length > 0;) {
+      const subqueue = this.#unsorted.pop()!;
+      if (subqueue.size === 0) continue;
+      const names = subqueue.unread!.slice(-left);
+      parts.set(subqueue, names);
+      left -= names.length;
+    }
+    this.#reading = parts.size;
+    try {
+      const paths = [...parts.values()].flat().map((name) => this.#pathOf(name));
+      const peek = this.#peek;
       const stats = peek
         ? paths.map((path) => peek(path)?.stat)
-        : await Promise.all(paths.map((path) => statOf(context, path, signal)));
-      for (const [i, entry] of page.entries()) all.push(rankedBy(entry, stats[i]));
+        : await Promise.all(paths.map((path) => statOf(this.#context, path, signal)));
+      let next = 0;
+      for (const [subqueue, names] of parts) {
+        for (const name of names) subqueue.rank(rankedBy(name, stats[next++]));
+        if ((subqueue.unread!.length -= names.length) > 0) continue;
+        subqueue.unread = undefined;
+        this.#findHead(subqueue);
+        parts.delete(subqueue);
+      }
+    } finally {
+      this.#reading = 0;
+      for (const subqueue of parts.keys()) this.#unsorted.push(subqueue);
     }
-    return all;
   }
 }

@@ -17,6 +17,11 @@ import type { Stage } from './stage.ts';
 
 const LATER = { delay: 3_600_000 };
 
+function onlyNumbers(value: unknown): unknown {
+  if (typeof value !== 'number') throw new TypeError('not a number');
+  return value;
+}
+
 async function cycle(queue: Queue<unknown>, value: unknown, options = {}): Promise<void> {
   await queue.put(value, options);
   await (await queue.take()).done();
@@ -66,6 +71,21 @@ const PUTS: Case[] = [
     const queue = new Queue(stage.session, stage.path, { codec: json(), limit: Math.ceil(n / 2) });
     return stage.once(n, () => all(n, (i) => queue.tryPut(i)));
   }),
+  timed('queue.put and tryPut of n in turn with a limit, each', BOTH, 100, (stage, n) => {
+    const queue = new Queue(stage.session, stage.path, { codec: json(), limit: n });
+    return stage.once(n, () => all(n, (i) => (i % 2 === 0 ? queue.put(i) : queue.tryPut(i))));
+  }),
+  timed('queue.tryPut of n behind a put that waits, each', BOTH, 100, async (stage, n) => {
+    const queue = new Queue(stage.session, stage.path, { codec: json(), limit: 1 });
+    await queue.put(0);
+    stage.background(queue.put(1, { signal: stage.signal }));
+    await untilChildren(stage, `${stage.path}/producers`, 1);
+    return stage.repeat(n, () => all(n, (i) => queue.tryPut(i)));
+  }),
+  timed('queue.putAll of n, which is too large', BOTH, 100_000, (stage, n) => {
+    const [queue, elements] = [queueOf(stage), Array(n).fill('x'.repeat(100))];
+    return stage.repeat(1, () => queue.putAll(elements).catch(() => {}));
+  }),
   timed('queue.put, n wait for room, each', BOTH, 30, (stage, n) => {
     const queue = new Queue<unknown>(stage.session, stage.path, { codec: json(), limit: 5 });
     stage.background(all(n, (i) => queue.put(i)));
@@ -105,6 +125,12 @@ const CYCLES: Case[] = [
     await all(n, (i) => queue.put(i, { id: `old-${i}`, keepId }));
     await Promise.all((await claim(queue, n)).map((job) => job.done()));
     return stage.repeat(1, (turn) => cycle(queue, turn, { id: `new-${turn}`, keepId }));
+  }),
+  timed('queue cycle beside n that the codec rejects', BOTH, 100, async (stage, n) => {
+    await queueOf(stage).putAll(Array(n).fill('of another version'));
+    const queue = new Queue<unknown>(stage.session, stage.path, { codec: json(onlyNumbers) });
+    await queue.tryTake();
+    return stage.repeat(1, (turn) => cycle(queue, turn));
   }),
   timed('queue take and release, backlog of n', BOTH, 1000, async (stage, n) => {
     const queue = await backlog(stage, n);
@@ -176,6 +202,14 @@ const ORDERING_KEYS: Case[] = [
   timed('queue cycle among n ordering keys', SESSIONS, 1000, async (stage, n) => {
     const queue = await ordered(stage, n, n);
     return stage.repeat(1, (turn) => cycle(queue, turn, { orderingKey: `${turn % n}` }));
+  }),
+  timed('queue, first take among n ordering keys, each', BOTH, 2000, async (stage, n) => {
+    const queue = await ordered(stage, n, n);
+    return stage.once(n, () => queue.take());
+  }),
+  timed('queue, first take of n with 20 ordering keys, each', BOTH, 2000, async (stage, n) => {
+    const queue = await ordered(stage, n, 20);
+    return stage.once(n, () => queue.take());
   }),
   timed('queue cycle of one ordering key, backlog of n', SESSIONS, 1000, async (stage, n) => {
     const queue = await ordered(stage, n, 1);

@@ -2,11 +2,12 @@ import { readFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, onTestFinished, test } from 'vitest';
+import { internalsOf } from '../../../src/client/session/internals.ts';
 import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
 import { bytes, json, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { withoutReserve } from '../../../src/tree/budget/reserve.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { thorough } from '../../support/thorough.ts';
+import { some, thorough } from '../../support/thorough.ts';
 
 /* Compares the formulas of the page on capacity with what a server measures. */
 
@@ -108,6 +109,39 @@ thorough(
   expect(ratio).toBeGreaterThan(0.6);
   expect(ratio).toBeLessThan(1.15);
 });
+
+const VIEWS: [string, (key: string) => object][] = [
+  ['an ordering key each', (orderingKey) => ({ orderingKey })],
+  ['no key', () => ({})],
+  ['a delay', () => ({ delay: HOUR })],
+  ['an ordering key for two', (key) => ({ orderingKey: `${Number(key) >> 1}` })],
+];
+
+test.each(some(VIEWS.slice(0, 1), VIEWS.slice(1)))(
+  'the budget plans what a consumer needs for elements with %s',
+  { timeout: 60_000 },
+  async (_, optionsOf) => {
+    const node = await createEnsembleNode({ dataDir: temporaryDirectory('capacity'), memoryBudget: 2 ** 30 });
+    onTestFinished(() => node.stop());
+    const queue = new Queue(node.session, '/data', { codec: text });
+    // The tables of this many elements have just doubled.
+    for (let i = 0; i < 8500; i += BATCH)
+      await Promise.all(Array.from({ length: BATCH }, (_, j) => queue.put('', optionsOf(`${i + j}`))));
+    const heapWithView = async (): Promise<number> => {
+      const consumer = new Queue(await node.openSession(), '/data', { codec: text });
+      for (let i = 0; i < 3; i++) await (await consumer.tryTake())?.release();
+      collect();
+      return process.memoryUsage().heapUsed;
+    };
+    const { account } = internalsOf(node.session);
+    // The first consumer also compiles the code. The second shares its names, which are an eighth of a view.
+    const [first, second] = [await heapWithView(), await heapWithView()];
+    const planned = account!.viewBytes / 2;
+    expect(PAGE).toContain(`${planned / 8500} bytes`);
+    expect((second - first) / planned).toBeGreaterThan(0.6);
+    expect((second - first) / planned).toBeLessThan(0.9);
+  },
+);
 
 test('a volume allows the budget that the page states', () => {
   // The storage's own tests show that the tree and the reserve get a fifth of the volume.

@@ -31,7 +31,7 @@ const node = await createEnsembleNode({ ...options, logger });
 const map = await SharedMap.open(node, '/map', { codec: text });
 const queue = new Queue(node.session, '/jobs', { codec: text });
 
-let completed = 0;
+let [completed, keys] = [0, 0];
 
 const concurrently = (task: (i: number) => Promise<unknown>) =>
   Promise.all(Array.from({ length: WRITERS }, (_, i) => task(i)));
@@ -78,21 +78,24 @@ const commands = {
       }
     });
   },
-  /** Puts jobs of that many bytes until the budget is used up. Returns their number. */
-  async putJobs(bytes: number): Promise<number> {
-    let count = 0;
+  /** Puts some jobs of that many bytes, each with its own key if `hasKeys`. Returns 0 if the budget is used up. */
+  async putJobs(bytes: number, hasKeys: boolean): Promise<number> {
+    const value = 'j'.repeat(bytes);
+    const putWithKeys = (): Promise<void> =>
+      map.transaction((tx) => {
+        for (let i = 0; i < BATCH; i++) tx.put(queue, value, { orderingKey: `${keys++}` });
+      });
     // The budget is an estimate, which can rise after a refusal.
-    for (let refusals = 0; refusals < 3;) {
+    for (let refusals = 0; refusals < 3; refusals++) {
       try {
-        await queue.putAll(Array(BATCH).fill('j'.repeat(bytes)));
-        [count, refusals] = [count + BATCH, 0];
+        await (hasKeys ? putWithKeys() : queue.putAll(Array(BATCH).fill(value)));
+        return BATCH;
       } catch (error) {
         if ((error as ZabError).code !== 'QUOTA_EXCEEDED') throw error;
-        refusals++;
         await sleep(2000);
       }
     }
-    return count;
+    return 0;
   },
   work: async () => void queue.work(() => void completed++, { concurrency: 32 }),
   completed: async () => completed,

@@ -8,6 +8,7 @@ import { LimitedFleet } from './fleet.ts';
 const USAGE = `npm run limits -- [--instances 3,5] [--thread false,true] [--memory 256] [--parent] [--leader-timeout 10000] [--heap MIB] [--job BYTES] [--only PATTERN] [--node PATH] [--verbose]
 
 Runs fleets whose instances each have a cgroup of --memory MiB, fills their budget with values of 100 KB, and causes faults under load.
+A second fleet fills it with small jobs that each have an ordering key, and then completes them.
 Prints the most memory that any instance has used during each fault, and fails if a process ends. Needs Linux and root.
 With --parent, the limit is on the parent of each instance's cgroup.
 With --heap, each application keeps that much, and the leader must keep its role while it serves uploads and writes.
@@ -102,35 +103,51 @@ async function serveUploads(fleet: LimitedFleet): Promise<void> {
   }
 }
 
-async function completeBacklog(fleet: LimitedFleet): Promise<void> {
+async function completeBacklog(fleet: LimitedFleet, bytes: number, hasKeys: boolean): Promise<void> {
   await fleet.settled();
-  const count = await fleet.instances[0].call('putJobs', Number(values.job));
-  console.log(`  ${count} jobs fit: ${inMib(fleet.peak)}`);
+  let count = 0;
+  for (let added = -1; added !== 0; count += added) added = await fleet.instances[0].call('putJobs', bytes, hasKeys);
+  console.log(`  ${count} jobs${hasKeys ? ' with keys' : ''} fit: ${inMib(fleet.peak)}`);
   fleet.peak = 0;
   await Promise.all(fleet.instances.map((instance) => instance.call('work')));
-  const progress = () => Promise.all(fleet.instances.map((instance) => instance.call('completed')));
-  await eventually('all jobs', async () => (await progress()).reduce((a, b) => a + b) >= count, { timeout: 600_000 });
+  const completed = async (): Promise<number> =>
+    (await Promise.all(fleet.instances.map((instance) => instance.call('completed')))).reduce((a, b) => a + b);
+  for (let done = 0; done < count; done = await completed()) {
+    const goal = Math.min(count, done + 5000);
+    await eventually(`${goal} jobs`, async () => (await completed()) >= goal, { timeout: 120_000 });
+    if (values.verbose) console.log(`  ${goal} jobs: ${inMib(fleet.peak)}`);
+  }
   console.log(`  completing them: ${inMib(fleet.peak)}`);
 }
 
 const [heap, leaderTimeout] = [Number(values.heap), Number(values['leader-timeout'])];
-const scenario = values.job !== undefined ? completeBacklog : heap > 0 ? serveUploads : run;
+
+function scenarios(): ((fleet: LimitedFleet) => Promise<void>)[] {
+  if (values.job !== undefined) return [(fleet) => completeBacklog(fleet, Number(values.job), false)];
+  if (heap > 0) return [serveUploads];
+  if (!'a backlog of keys'.match(values.only)) return [run];
+  const keys = (fleet: LimitedFleet): Promise<void> => completeBacklog(fleet, 4, true);
+  return Object.keys(FAULTS).some((name) => name.match(values.only)) ? [run, keys] : [keys];
+}
+
 for (const size of values.instances.split(',').map(Number))
   for (const thread of values.thread.split(',').map((word) => word === 'true')) {
     console.log(`${size} instances of ${values.memory} MiB, ${thread ? 'with' : 'without'} thread`);
-    const ports = await freePortRanges(size, 3);
-    const fleet = new LimitedFleet({
-      ...values,
-      ports,
-      thread,
-      heap,
-      leaderTimeout,
-      memory: Number(values.memory) * MIB,
-    });
-    await scenario(fleet).catch((error) => {
-      console.log(`  FAILED at ${inMib(fleet.peak)}: ${error.message}`);
-      process.exitCode = 1;
-    });
-    if (values.verbose) for (const { log } of fleet.instances) console.error(`${log}\n`);
-    await fleet.close();
+    for (const scenario of scenarios()) {
+      const ports = await freePortRanges(size, 3);
+      const fleet = new LimitedFleet({
+        ...values,
+        ports,
+        thread,
+        heap,
+        leaderTimeout,
+        memory: Number(values.memory) * MIB,
+      });
+      await scenario(fleet).catch((error) => {
+        console.log(`  FAILED at ${inMib(fleet.peak)}: ${error.message}`);
+        process.exitCode = 1;
+      });
+      if (values.verbose) for (const { log } of fleet.instances) console.error(`${log}\n`);
+      await fleet.close();
+    }
   }

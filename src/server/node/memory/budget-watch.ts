@@ -2,7 +2,8 @@ import { Perms } from '../../../base/model/codes.ts';
 import type { Id } from '../../../base/model/records.ts';
 import { LogThrottle } from '../../../base/util/log-throttle.ts';
 import type { Access } from '../../../client/session/access.ts';
-import { footprintOf, largestSubtrees, queuedElements, type Subtree } from '../../../tree/footprint.ts';
+import { backlogsOf } from '../../../tree/budget/backlogs.ts';
+import { footprintOf, largestSubtrees, type Subtree } from '../../../tree/footprint.ts';
 import { outer, parentOf } from '../../../tree/paths.ts';
 import { FORMS } from '../../options/forms.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
@@ -53,7 +54,8 @@ export class BudgetWatch {
     if (!FORMS[form].hasBudget || memoryBudget !== undefined) return;
     this.#probe = new CapacityProbe(account.memory, clock, hasThread, {
       size: () => (control.serving ? footprintOf(control.tree) : undefined),
-      elements: () => queuedElements(control.tree),
+      backlogs: () => backlogsOf(control.tree.table),
+      viewBytes: () => account.viewBytes,
       maps: account.maps,
       measured: (capacity, isOverfull) => {
         account.isOverfull = isOverfull;

@@ -1,7 +1,9 @@
 import type { HostMemory, Size } from '../../../base/util/memory-account.ts';
 import { LEVELS } from '../../../base/util/memory-levels.ts';
+import { THRESHOLDS } from '../../../base/util/thresholds.ts';
 import { Timer } from '../../../io/async/timer.ts';
 import type { Clock } from '../../../seams/clock.ts';
+import type { Backlogs } from '../../../tree/budget/backlogs.ts';
 import { COST, capacityOf, isOverfull, type MemoryLimits, type MemoryUse } from './capacity.ts';
 import { LastingUse } from './lasting-use.ts';
 
@@ -15,17 +17,15 @@ const THREAD_BYTES = 56 << 20;
  * it kills a process, but with 24 MiB the process keeps reading them again.
  */
 const CODE_BYTES = 32 << 20;
-/**
- * The heap that a consumer needs for each element of its queue, in bytes. A backlog grows while no consumer runs, so that
- * cannot be measured in time.
- */
-const ELEMENT_BYTES = 300;
+/** The most heap that an element takes in the tree. Beside a view, that uses the room for a second tree. */
+const ELEMENT_ZNODE_BYTES = 300;
 
 export interface ProbeHost {
   /** The tree's footprint. Undefined while a hidden tree might be taking memory too. */
   size(): number | undefined;
-  /** How many elements wait in queues. */
-  elements(): number;
+  backlogs(): Backlogs;
+  /** What the views of this node's consumers take already, by the same estimate. */
+  viewBytes(): number;
   readonly maps: Size;
   /** Called after each measurement. */
   measured(capacity: number, isOverfull: boolean): void;
@@ -40,6 +40,9 @@ export class CapacityProbe {
   readonly #lasting = new LastingUse();
   readonly #limits: MemoryLimits;
   #empty: MemoryUse;
+  /** The heap that is known to be no garbage, without the views of queues. */
+  #live = 0;
+  #sampled: { readonly size: number; readonly backlogs: Backlogs } | undefined;
   #capacity: number;
   #isOverfull = false;
   #nextSize = 0;
@@ -92,11 +95,14 @@ export class CapacityProbe {
     const { heap, buffers } = this.#empty;
     this.#empty = { heap: Math.min(heap, use.heap), buffers: Math.min(buffers, use.buffers) };
     const { data, objects } = this.#host.maps;
+    const views = Math.min(this.#host.viewBytes(), use.heap - this.#empty.heap);
     // What maps take is an estimate, so it explains twice as much.
-    const lasting = this.#lasting.add(this.#clock.now(), COST.max * size + 2 * (data + objects), use);
-    const planned = Math.max(lasting.heap, this.#empty.heap + ELEMENT_BYTES * this.#host.elements());
-    const capacity = capacityOf(size, { ...lasting, heap: planned }, this.#empty, this.#limits);
-    const isCertain = isCollected || planned > lasting.heap;
+    const explained = COST.max * size + 2 * (data + objects);
+    const lasting = this.#lasting.add(this.#clock.now(), explained, { ...use, heap: use.heap - views });
+    this.#live = isCollected ? lasting.heap : Math.min(this.#live, lasting.heap);
+    const [measured, planned] = [lasting.heap + views, this.#heapWithConsumers(size)];
+    const capacity = capacityOf(size, { ...lasting, heap: Math.max(measured, planned) }, this.#empty, this.#limits);
+    const isCertain = isCollected || planned > measured;
     this.#capacity = isCertain ? capacity : Math.max(capacity, this.#capacity);
     if (isCollected || this.#isOverfull) this.#isOverfull = isOverfull(size, use, this.#limits);
     const best = this.#best;
@@ -105,6 +111,14 @@ export class CapacityProbe {
       this.#best = { size, capacity: this.#capacity };
     this.#nextSize = size + STEP * this.#capacity;
     this.#host.measured(this.#capacity, this.#isOverfull);
+  }
+
+  /** The heap that will be in use when every queue has a consumer. */
+  #heapWithConsumers(size: number): number {
+    if (size !== this.#sampled?.size) this.#sampled = { size, backlogs: this.#host.backlogs() };
+    const { elements, bytes } = this.#sampled.backlogs;
+    const ofZnodes = ELEMENT_ZNODE_BYTES * Math.min(elements, THRESHOLDS.largeTree);
+    return Math.max(this.#empty.heap, this.#live - ofZnodes) + bytes;
   }
 
   stop(): void {

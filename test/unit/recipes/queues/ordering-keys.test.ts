@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { MultiOperation, Session } from 'zab-ensemble';
 import { bytes, type Delivery, json, Queue, SharedMap, text } from 'zab-ensemble/recipes';
+import { storedKey } from '../../../../src/recipes/queues/ordering-keys.ts';
 import { Meter } from '../support/meter.ts';
 import { numbered, PATH, QueueBed } from '../support/queue-bed.ts';
 
@@ -249,6 +250,38 @@ it('restore keeps the order of the dead letters of a key', async () => {
   expect(await drain(queue)).toEqual(numbered(40));
 });
 
+it.each<[string, string[]]>([
+  ['numbers that doubles cannot tell apart', numbered(9).map((i) => `${2n ** 62n + BigInt(i)}00`)],
+  ['imported numbers that exceed later ones', ['900', '901', '100', '101']],
+])('restore keeps that order with %s', async (what, numbers) => {
+  const session = await open();
+  const queue = queueOf(session);
+  const prefix = `${PATH}/set-aside/${storedKey('a', PATH).keyPrefix}entry-100-`;
+  const letters = numbers.map(
+    (number, i): MultiOperation => ({ type: 'create', path: prefix + number.padStart(22, '0'), data: `"a"\n${i}` }),
+  );
+  await run(session.createPath(`${PATH}/set-aside`));
+  for (const batch of what.includes('doubles')
+    ? [[...letters.slice(4), ...letters.slice(0, 4)]]
+    : letters.map((one) => [one]))
+    await run(session.multi(batch));
+  await run(queue.restore());
+  expect(await drain(queue)).toEqual(numbered(numbers.length));
+});
+
+it('put and tryPut keep the order of a key in a queue with a limit', async () => {
+  const queue = queueOf(await open(), { limit: 100 });
+  await run(Promise.all(numbered(10).map((value, i) => (i % 2 === 0 ? queue.put(value, A) : queue.tryPut(value, A)))));
+  expect(await drain(queue)).toEqual(numbered(10));
+});
+
+it('no put passes one with a key that waits for the removal of its id', async () => {
+  const queue = queueOf(await open());
+  await run(queue.put('old', { id: 'x', ...A }));
+  await run(Promise.all([queue.remove('x'), queue.put('first', { id: 'x', ...A }), queue.put('second', A)]));
+  expect(await drain(queue)).toEqual(['first', 'second']);
+});
+
 it('restore keeps that order if the dead letters do not fit into one request', async () => {
   const queue = queueOf(await open()).on('deadLetter', () => {});
   for (const i of numbered(20)) await run(queue.put(i, { ...A, id: i.padEnd(40_000, 'x') }));
@@ -318,6 +351,35 @@ it('a consumer serves other keys while it sorts a long backlog', async () => {
   expect((await next(queue)).value).toBe('b');
   expect(meter.requests).toBeLessThan(4500);
   for (const value of ['0/0', '0/1']) expect(await run(queue.run((job) => job.value))).toBe(value);
+});
+
+it('takes that time out keep what they have read of a backlog', async () => {
+  await run(queueOf(await open()).putAll(numbered(3000), A));
+  const client = bed.sim.client('consumer');
+  const queue = new Queue(await run(client.connect()), PATH, { codec: text });
+  const slow = { latency: { min: 20, max: 20 } };
+  bed.sim.network.slow(1, client.id, slow);
+  bed.sim.network.slow(client.id, 1, slow);
+  const outcomes: string[] = [];
+  while (outcomes.length < 10 && !outcomes.includes('0'))
+    outcomes.push(
+      await run(
+        queue.take({ timeout: 400 }).then(
+          ({ value }) => value,
+          ({ code }) => code,
+        ),
+      ),
+    );
+  expect([outcomes[0], outcomes.at(-1)]).toEqual(['OPERATION_TIMEOUT', '0']);
+});
+
+it('a search reads the short keys first, and only a part of a long backlog', async () => {
+  const producer = queueOf(await open());
+  for (const orderingKey of ['a', 'b']) await run(producer.putAll(numbered(4200), { orderingKey }));
+  await run(producer.putAll(['c1', 'c2'], { orderingKey: 'c' }));
+  const meter = new Meter(await run(bed.sim.connect()), bed.sim.machine(1).clock);
+  expect((await next(new Queue(meter.session, PATH, { codec: text }))).value).toBe('c1');
+  expect(meter.requests).toBeLessThan(4500);
 });
 
 it('the requests for a job depend neither on the keys nor on a backlog', async () => {

@@ -287,6 +287,39 @@ describe('a queue with a limit', () => {
   });
 });
 
+describe('a put that waits for room', () => {
+  it('delays no tryPut, and keeps its place', async () => {
+    const path = '/queues/behind';
+    const queue = queueOf(await open(), path, { limit: 2 });
+    await sim.run(Promise.all([queue.put('a', { id: 'a' }), queue.put('b')]));
+    const waiting = queue.putAll(['c', 'd']);
+    const tries = () =>
+      Promise.all([queue.tryPut('x'), queue.tryPut('x', { id: 'a' }), queue.tryPut('x', { id: 'x' })]);
+    expect(await sim.run(tries())).toEqual([false, true, false]);
+    await sim.until(() => namesIn(`${path}/producers`).length === 1);
+    const tickets = namesIn(`${path}/producers`);
+    await sim.run(queue.run(() => {}));
+    expect(await sim.run(tries())).toEqual([false, false, false]);
+    expect(namesIn(`${path}/producers`)).toEqual(tickets);
+    await sim.run(Promise.all([queue.run(() => {}), waiting]));
+    expect(await sim.run(drain(queue))).toEqual(['c', 'd']);
+  });
+
+  it('and for a stalled producer precedes a tryPut, if both fit', async () => {
+    const path = '/queues/stalled';
+    const session = await open();
+    const queue = queueOf(session, path, { limit: 2 });
+    await sim.run(queue.putAll(['a', 'b']));
+    await sim.run(session.createPath(`${path}/producers`));
+    await sim.run(session.create(`${path}/producers/stalled-next-`, '', { mode: 'ephemeralSequential' }));
+    const waiting = queue.put('c');
+    await sim.until(() => namesIn(`${path}/producers`).length === 2);
+    await sim.run(drain(queue));
+    expect(await sim.run(Promise.all([queue.tryPut('d', { timeout: 1000 }), waiting]))).toEqual([true, undefined]);
+    expect(await sim.run(drain(queue))).toEqual(['c', 'd']);
+  });
+});
+
 describe('an element that cannot be used', () => {
   it('is dead-lettered and reported, and blocks no other', async () => {
     const session = await open();

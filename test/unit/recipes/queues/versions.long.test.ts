@@ -97,6 +97,68 @@ describe('an element that only another version can decode', () => {
   });
 });
 
+describe('the time of such an element', () => {
+  const TIMEOUT = { unreadableTimeout: 1000 };
+  const pause = (ms: number): Promise<void> => new Promise((resolve) => bed.sim.clock.setTimer(ms, resolve));
+
+  /** Runs a worker until the returned function is called. */
+  function start(queue: Queue<string>, handler: Parameters<Queue<string>['work']>[0] = () => {}): () => Promise<void> {
+    const stop = new AbortController();
+    const working = queue.on('deadLetter', () => {}).work(handler, { signal: stop.signal });
+    return () => run(Promise.resolve(stop.abort()).then(() => working));
+  }
+
+  it.each<[string, number, number, object]>([
+    ['one long job', 2, 4000, {}],
+    ['many short jobs', 400, 10, {}],
+    ['the jobs of a key', 5, 1500, { orderingKey: 'a' }],
+  ])('stands still while a worker that accepts it is busy with %s', async (_, count, duration, options) => {
+    const queue = newQueue(await open());
+    await run(queue.putAll(Array(count).fill('new'), options));
+    await run(queue.put('new, and last'));
+    let jobs = 0;
+    const stops = [start(queue, () => pause(duration).then(() => jobs++)), start(oldQueue(await open(), TIMEOUT))];
+    await bed.sim.until(() => jobs > count || namesIn('set-aside').length > 0);
+    expect(namesIn('set-aside')).toEqual([]);
+    for (const stop of stops) await stop();
+  });
+
+  it('stands still for later elements of a higher priority, and runs again when their worker has ended', async () => {
+    const session = await open();
+    const [queue, old] = [newQueue(session), oldQueue(await open(), TIMEOUT)];
+    await run(queue.put('new'));
+    await run(old.tryTake());
+    await run(queue.putAll(numbered(300), { priority: 200 }));
+    await run(queue.put('urgent', { priority: 1 }));
+    await run(queue.take());
+    const stop = start(old);
+    await bed.sim.advance(10_000);
+    expect(namesIn('set-aside')).toEqual([]);
+    await run(session.close());
+    await bed.sim.until(() => namesIn('set-aside').length === 1);
+    await stop();
+  });
+
+  it('runs while only its own consumer is busy', async () => {
+    const queue = oldQueue(await open(), TIMEOUT);
+    await run(newQueue(await open()).putAll(['old', 'new']));
+    await run(queue.take());
+    const stop = start(queue);
+    await bed.sim.until(() => namesIn('set-aside').length === 1);
+    await stop();
+  });
+
+  it('runs out in a queue that is never idle, if no worker accepts it', async () => {
+    const producer = newQueue(await open());
+    await run(producer.putAll(['new', ...numbered(6)]));
+    const stops = [];
+    const handler = (): Promise<unknown> => Promise.all([producer.put('old'), pause(50)]);
+    for (let i = 0; i < 3; i++) stops.push(start(oldQueue(await open(), TIMEOUT), handler));
+    await bed.sim.until(() => namesIn('set-aside').length === 1);
+    for (const stop of stops) await stop();
+  });
+});
+
 it('dead-letters at once what is not JSON, or if unreadableTimeout is 0', async () => {
   const session = await open();
   await run(bed.queueOf(session).putAll(['{', '"new"']));

@@ -5,7 +5,16 @@ const MIB = 1 << 20;
 
 /** A heap of 256 MiB with a tree of 16. Sizes are in MiB. */
 function probed() {
-  const state = { size: 0, live: 10, garbage: 0, capacity: 0, forced: 0, maps: { data: 0, objects: 0 } };
+  const state = {
+    size: 0,
+    live: 10,
+    garbage: 0,
+    capacity: 0,
+    forced: 0,
+    backlog: 0,
+    views: 0,
+    maps: { data: 0, objects: 0 },
+  };
   let [now, tick] = [0, () => {}];
   const collect = () => {
     state.garbage = 0;
@@ -24,7 +33,8 @@ function probed() {
   const clock = { now: () => now, setTimer: (_ms, task) => (tick = task), clearTimer() {} };
   const probe = new CapacityProbe(memory, clock, false, {
     size: () => state.size * MIB,
-    elements: () => 0,
+    backlogs: () => ({ elements: 0, bytes: state.backlog * MIB }),
+    viewBytes: () => state.views * MIB,
     maps: state.maps,
     measured: (capacity) => (state.capacity = Math.round(capacity / MIB)),
   });
@@ -100,4 +110,24 @@ test('resident pages of files count only as far as a process needs them to run',
       return measured.mock.lastCall[0] / MIB;
     });
   expect(capacities([100, 100], [100, 132], [100, 150], [100, 900])).toEqual([23, 15, 15, 15]);
+});
+
+test('a backlog counts besides the rest of the heap, and only once when its consumer runs', () => {
+  const [waiting, measured] = [probed(), probed()];
+  for (const { state, pass, collect } of [waiting, measured]) {
+    state.live += 60;
+    pass(61);
+    collect();
+  }
+  waiting.state.backlog = 40;
+  waiting.grow(4, 0);
+  measured.grow(4, 10);
+  const { state, pass, collect } = waiting;
+  expect(state.capacity).toBe(measured.state.capacity);
+  state.live += state.views = 40;
+  for (const seconds of [1, 61]) {
+    pass(seconds);
+    collect();
+    expect(state.capacity).toBe(measured.state.capacity);
+  }
 });

@@ -1,0 +1,51 @@
+import { expect, it } from 'vitest';
+import { type Codec, keepSession, Queue, SharedMap, text } from 'zab-ensemble/recipes';
+import { PATH, QueueBed } from '../support/queue-bed.ts';
+
+const bed = new QueueBed();
+const { run, open, namesIn } = bed;
+
+const COUNT = 300_000;
+const ELEMENTS: string[] = Array(COUNT).fill('ten bytes.');
+const EARLY = { code: 'BAD_ARGUMENTS', outcome: 'not-done', message: expect.stringContaining('a request of at least') };
+
+it.each(['putAll', 'tx.put', 'tx.set'])('%s stops when its operations cannot fit into a request', async (call) => {
+  let encodings = 0;
+  const encode = (value: string): string => {
+    encodings++;
+    return value;
+  };
+  const codec: Codec<string> = { encode, decode: text.decode };
+  const { session } = bed.sim.node(1);
+  const queue = new Queue(session, PATH, { codec });
+  const map = await run(SharedMap.open(session, '/map', { codec }));
+  const writing =
+    call === 'putAll'
+      ? queue.putAll(ELEMENTS)
+      : map.transaction((tx) => {
+          for (const [i, value] of ELEMENTS.entries()) call === 'tx.put' ? tx.put(queue, value) : tx.set(`${i}`, value);
+        });
+  await expect(run(writing)).rejects.toMatchObject(EARLY);
+  expect(encodings).toBeLessThan(COUNT / 5);
+  expect([namesIn('entries'), map.size]).toEqual([[], 0]);
+});
+
+it('putAll stops as early as it can on a kept session that is not open yet', async () => {
+  const kept = keepSession((signal) => bed.sim.node(1).openSession({ signal }), { clock: bed.sim.clock });
+  await expect(run(new Queue(kept, PATH, { codec: text }).putAll(ELEMENTS))).rejects.toMatchObject(EARLY);
+  await run(kept.close());
+});
+
+it('done refuses operations that cannot fit, and keeps the element', async () => {
+  const queue = bed.queueOf(await open());
+  await run(queue.put('job'));
+  const job = await run(queue.take());
+  await expect(run(job.done(Array(COUNT).fill({ type: 'check', path: '/' })))).rejects.toMatchObject(EARLY);
+  await run(job.done());
+});
+
+it('a putAll that nearly fills a request is stored', async () => {
+  const elements = Array(1000).fill('x'.repeat(975));
+  await run(bed.queueOf(await open()).putAll(elements));
+  expect(namesIn('entries')).toHaveLength(1000);
+});
