@@ -97,6 +97,17 @@ export class MemoryAccount {
     return data + objects >= this.#floor;
   }
 
+  /** Collects if the growth since the last collection is a quarter of the room. With more room, that can wait for V8. */
+  collectIfTight(): void {
+    this.memory?.collect(this.memory.spare() / 4);
+  }
+
+  /** The newest objects are in the young generation, which no reading counts and which can be half of a small heap. */
+  isExhaustedAfterCollection(): boolean {
+    this.collectIfTight();
+    return this.memory?.isExhausted() === true;
+  }
+
   /** The bytes that the buffers of a kind can always have. */
   share(kind: Share): number {
     return Math.floor((Math.min(this.#size, THRESHOLDS.accountBytes) * SHARES[kind]) / 64);

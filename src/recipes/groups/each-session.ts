@@ -5,6 +5,7 @@ import { isOver, pause, sessionEndedError } from '../../client/kept/session-stat
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { hasCode, isEnding } from '../runtime/retry.ts';
+import { ListTooLargeError } from './list-memory.ts';
 
 /** Work that is repeated in each successive session. */
 export interface SessionWork {
@@ -18,7 +19,7 @@ export interface SessionWork {
 
 /** The delay before failed work is restarted, in ms. */
 const PAUSE = 1000;
-/** The delay after a list that exceeded the reply limit, because each attempt costs megabytes. */
+/** The delay after a list that was too long, because each attempt costs megabytes. */
 const LONG_PAUSE = 60_000;
 
 /** Runs work in each session of a source until `signal` is aborted or no session follows. Resolves to the reason. */
@@ -41,5 +42,6 @@ export function inEachSession(
   return inSession(source, signal, repeat, true).catch((error: unknown) => error);
 }
 
-/** Whether an error means that a reply exceeded `maxReplyBytes`. */
-export const isTooLong = (error: unknown): boolean => hasCode(error, 'MARSHALLING_ERROR');
+/** Whether an error means that a reply exceeded `maxReplyBytes`, or a list the memory. */
+export const isTooLong = (error: unknown): boolean =>
+  hasCode(error, 'MARSHALLING_ERROR') || error instanceof ListTooLargeError;

@@ -16,6 +16,7 @@ import { warnOfUnheard } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { ChildrenView } from './children-view.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
+import { loadGuard } from './list-memory.ts';
 import { SortedEntries } from './sorted-entries.ts';
 
 /** Events of a {@link LiveList}. */
@@ -25,7 +26,8 @@ export interface LiveListEvents<Item> extends RecipeEvents {
   /** A znode cannot be read and is omitted from the list. */
   unreadable: [path: string, error: unknown];
   /**
-   * The parent znode cannot be listed. It is retried every second, or every minute if the list exceeds `maxReplyBytes`.
+   * The parent znode cannot be listed. It is retried every second, or every minute if the list exceeds `maxReplyBytes`
+   * or the memory.
    */
   failed: [error: unknown];
 }
@@ -42,7 +44,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
   /** The path of the parent znode. */
   readonly folder: string;
   protected readonly clock: Clock;
-  readonly #entries = new SortedEntries<Item>();
+  #entries = new SortedEntries<Item>();
   readonly #closing = new AbortController();
   readonly #waiters = new Waiters();
   readonly #done: Promise<void>;
@@ -143,6 +145,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
       failed: (error) => {
         this.#isComplete = false;
         this.#failure = error;
+        if (!this.#isLoaded) this.#entries = new SortedEntries();
         this.#waiters.fail(error);
         if (!this.emit('failed', error))
           warnOfUnheard(source, this.folder, 'failed', 'the list is outdated until it can be read', error);
@@ -158,10 +161,14 @@ export abstract class LiveList<Item extends { readonly id: string }>
     this.#isComplete = false;
     const stop = onState(session, () => this.#waiters.changed());
     const stopContact = onContact(session, () => this.#waiters.changed());
+    const count = loadGuard(session, this.folder);
     try {
       return await new ChildrenView(session, this.folder, this.clock, {
         known: () => this.#entries.names(),
-        child: (name, znode) => this.#take(name, znode),
+        child: (name, znode) => {
+          if (!this.#isLoaded && znode !== null) count(znode.stat.dataLength);
+          this.#take(name, znode);
+        },
         refused: (name, error) => this.#leaveOut(name, error),
         isComplete: () => this.#isComplete,
         complete: (isComplete) => {

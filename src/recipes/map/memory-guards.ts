@@ -57,21 +57,12 @@ export class MapMemory {
   }
 
   #hasRoom(taken: Size): boolean {
-    if (!this.#account?.isLarge(taken)) return true;
-    // The newest values are in the young generation, which no reading counts and which can be half of a small heap.
-    this.#collectIfTight();
-    return !this.#account.memory?.isExhausted();
+    return !(this.#account?.isLarge(taken) && this.#account.isExhaustedAfterCollection());
   }
 
   /** The budget learns what a map costs from a full collection. */
   loaded(): void {
-    if (this.#account?.isLarge(this.#size)) this.#collectIfTight();
-  }
-
-  /** Collects if the growth since the last collection is a quarter of the room. With more room, that can wait for V8. */
-  #collectIfTight(): void {
-    const memory = this.#account?.memory;
-    memory?.collect(memory.spare() / 4);
+    if (this.#account?.isLarge(this.#size)) this.#account.collectIfTight();
   }
 }
 

@@ -1,5 +1,5 @@
 import { createEnsembleNode, type Logger, type ZabError } from '../../../src/index.ts';
-import { json, Lock, mirrorTree, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
+import { Group, json, Lock, mirrorTree, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 
 /* Fills the budget with one shape of data, or starts its consumer: `node program fill|consume SHAPE DIRECTORY`. */
 
@@ -97,6 +97,13 @@ const SHAPES = {
   'entries with a ttl': [() => fillMap(0, { ttl: HOUR }), openMap],
   'entries of small objects': [() => fillMap(OBJECTS), openMap],
   'a mirror': [() => children('/tree', ''), () => mirrorTree(session, '/tree').ready()],
+  'members of a group': [
+    () => children('/group', ''),
+    async () => {
+      await using group = new Group(session, '/group');
+      await group.ready().catch((error: ZabError) => error.code === 'QUOTA_EXCEEDED' || Promise.reject(error));
+    },
+  ],
   'contenders of a lock': [
     () => children('/lock', 'lock-'),
     () => new Lock(session, '/lock').acquire({ timeout: 3000 }).catch((error: ZabError) => console.log(error.code)),

@@ -21,6 +21,7 @@ test.each<Shape>([
   'entries with a ttl',
   'entries of small objects',
   'a mirror',
+  'members of a group',
   'contenders of a lock',
 ])('a small heap holds the consumer of a full budget: %s', { timeout: 300_000 }, async (shape) => {
   const directory = temporaryDirectory('full-budget');
