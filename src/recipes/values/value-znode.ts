@@ -3,8 +3,10 @@ import type { Session } from '../../api/session.ts';
 import { ZXID_NONE } from '../../base/model/zxid.ts';
 import { type Octets, octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { oneIn } from '../runtime/clock-scope.ts';
 import { recipePath } from '../runtime/options.ts';
 import { hasCode, retried } from '../runtime/retry.ts';
+import { BatchTime } from '../runtime/writer/batch-time.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import {
@@ -124,7 +126,13 @@ export class ValueZnode<T, Input = T> {
   /** Like `read`, with the fields that only recipes need. */
   async inspect(session: Session, signal?: AbortSignal): Promise<Reading<T>> {
     const found = await snapshotOf(session, this.path, signal);
-    return { ...found, value: this.decode(found.data) };
+    // The replies to a burst of reads arrive together, and each is decoded.
+    const time = oneIn({ session, clock: this.clock }, BatchTime);
+    while (time.pause !== undefined) await time.pause;
+    const begun = this.clock.now();
+    const value = this.decode(found.data);
+    time.spendSince(begun);
+    return { ...found, value };
   }
 
   /**

@@ -49,6 +49,13 @@ it.each<[string, Burst]>([
   ['transactions that only read', ofMap((map, _, work) => map.transaction((tx) => tx.get('large') ?? work()))],
   ['updates of many keys', ofMap((map, i, work) => map.update(i, work))],
   ['updates of many values', ofValues((i) => `/values/${i}`)],
+  [
+    'reads of a value',
+    async (session, clock, work) => {
+      const value = new SharedValue(session, '/read', { codec: { ...decimal, decode: work }, initial: 0, clock });
+      return () => value.get();
+    },
+  ],
 ])('a burst of slow %s lets the event loop turn', async (_, prepare) => {
   const { clock, work, most } = worker(THRESHOLDS.recipeBatchTime / 10);
   const call = await run(prepare(await bed.open(), clock, work));
