@@ -111,7 +111,10 @@ it('a consumer sleeps while another holds an element that it cannot decode', asy
   await bed.sim.advance(10_000);
   expect(meter.requests).toBe(0);
   await run(delivery.release());
-  await bed.sim.until(() => namesIn('set-aside').length === 1, 1000);
+  // The element's time has stood still while it was held.
+  await bed.sim.advance(3000);
+  expect(namesIn('set-aside')).toEqual([]);
+  await bed.sim.until(() => namesIn('set-aside').length === 1, 2000);
 });
 
 describe('a step past a distant time', () => {
