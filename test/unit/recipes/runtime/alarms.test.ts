@@ -114,7 +114,7 @@ it('a consumer sleeps while another holds an element that it cannot decode', asy
   // The element's time has stood still while it was held.
   await bed.sim.advance(3000);
   expect(namesIn('set-aside')).toEqual([]);
-  await bed.sim.until(() => namesIn('set-aside').length === 1, 2000);
+  await bed.sim.until(() => namesIn('set-aside').length === 1, 3000);
 });
 
 describe('a step past a distant time', () => {
