@@ -181,7 +181,9 @@ export const THRESHOLDS = {
    * With more bytes than this to send, the port accepts no more requests from a client until the client has read some.
    */
   portHighWater: 1 << 20,
-  /** A feed carries data of at most this size even to a client that is behind. */
+  /** A client is behind when it has not confirmed this many bytes of its feeds. */
+  portFeedWindow: 128 * 1024,
+  /** A feed holds back any number of znodes with more data than this. */
   portSmallDataBytes: 1024,
   /** A longer output is written in pieces of this size, which show whether the client is reading. */
   portPieceBytes: 256 * 1024,

@@ -2,7 +2,7 @@ import type Long from 'long';
 import { Op } from '../../base/model/codes.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { SteadyMap, SteadySet } from '../../base/util/steady-map.ts';
-import { FEED_PATH, type FeedRecord } from '../../io/wire/feed.ts';
+import { FEED_ACK_PATH, FEED_PATH, type FeedRecord } from '../../io/wire/feed.ts';
 import { inner, outer, parentOf } from '../../tree/paths.ts';
 import type { FeedListener, SubtreeFeed } from '../session/subtree-feed.ts';
 import type { WatchHost } from './remote-watches.ts';
@@ -24,6 +24,8 @@ export class RemoteFeeds {
   #connection: object | undefined;
   /** The records of a transaction whose end has not arrived. Null stands for a record that was too large. */
   #records: (FeedRecord | null)[] = [];
+  /** The session's zxid when the server began to hold records back, until it has ended them. */
+  #delayedSince: Long | undefined;
 
   constructor(host: WatchHost) {
     this.#host = host;
@@ -33,9 +35,13 @@ export class RemoteFeeds {
     const subscription: Subscription = { path, listener, isOpen: false, since: undefined };
     this.#byPath.getOrInsertComputed(path, () => new SteadySet()).add(subscription);
     this.#request(subscription);
+    const isDelayed = (): boolean => this.#delayedSince !== undefined;
     return {
       get isOpen() {
         return subscription.isOpen;
+      },
+      get isDelayed() {
+        return isDelayed();
       },
       close: () => this.#close(subscription),
     };
@@ -85,9 +91,10 @@ export class RemoteFeeds {
     this.#connection = undefined;
     this.#records = [];
     for (const subscription of this.#all()) {
-      if (subscription.isOpen) subscription.since = this.#host.lastZxid;
+      if (subscription.isOpen) subscription.since = this.#delayedSince ?? this.#host.lastZxid;
       subscription.isOpen = false;
     }
+    this.#delayedSince = undefined;
   }
 
   // ---- events ----
@@ -96,18 +103,30 @@ export class RemoteFeeds {
     this.#records.push(record);
   }
 
-  /** Passes the records of a transaction to the feeds that cover them. */
-  ended(): void {
-    const records = this.#records;
+  probed(): void {
+    this.#host.sendRequest({ op: Op.getChildren, path: FEED_ACK_PATH, watch: false }, () => {});
+  }
+
+  delayed(): void {
+    for (const subscription of [...this.#all()]) if (subscription.isOpen) subscription.listener.delaying();
+    this.#delayedSince = this.#host.lastZxid;
+  }
+
+  /** Passes the records to the feeds that cover them. `before` is the session's zxid before their end. */
+  ended(before: Long): void {
+    const [records, delayedSince] = [this.#records, this.#delayedSince];
     this.#records = [];
+    this.#delayedSince = undefined;
     if (records.includes(null)) {
       for (const { listener, isOpen } of [...this.#all()]) if (isOpen) listener.overflowed();
       return;
     }
     const shares = new Map<Subscription, FeedRecord[]>();
+    if (delayedSince !== undefined) for (const subscription of this.#all()) shares.set(subscription, []);
     for (const record of records) this.#share(record!, shares);
     // A listener can close another feed.
-    for (const [subscription, share] of shares) if (subscription.isOpen) subscription.listener.received(share);
+    for (const [subscription, share] of shares)
+      if (subscription.isOpen) subscription.listener.received(share, delayedSince ?? before);
   }
 
   #share(sent: FeedRecord, shares: Map<Subscription, FeedRecord[]>): void {

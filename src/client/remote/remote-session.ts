@@ -512,9 +512,12 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     const { type, path } = decodeWatcherEvent(body);
     const record = readFeedRecord(body, type, path);
     if (record !== undefined) return this.#feeds.record(record);
+    if (type === FeedEvent.probe) return this.#feeds.probed();
+    if (type === FeedEvent.delayed) return this.#feeds.delayed();
     if (type === FeedEvent.end) {
+      const before = this.#keeper.lastZxid;
       this.#keeper.seen(zxid);
-      return this.#feeds.ended();
+      return this.#feeds.ended(before);
     }
     if (path === CONFIG_PATH && this.#options.followMembers) this.#followMembers();
     this.#remoteWatches.event(type, path, zxid);

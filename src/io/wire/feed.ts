@@ -11,8 +11,19 @@ import type { JuteReader, JuteWriter } from './jute.ts';
  */
 export const FEED_PATH = '/zookeeper//feed';
 
+/** A getChildren of this path answers a probe. */
+export const FEED_ACK_PATH = '/zookeeper//ack';
+
 /** The types of a feed's events. */
-export const FeedEvent = { written: 101, stat: 102, deleted: 103, forbidden: 104, end: 105 } as const;
+export const FeedEvent = {
+  written: 101,
+  stat: 102,
+  deleted: 103,
+  forbidden: 104,
+  end: 105,
+  delayed: 106,
+  probe: 107,
+} as const;
 
 /** The state of a znode after a transaction. `stat` leaves out the data. */
 export type FeedRecord = { readonly path: string } & (

@@ -63,16 +63,15 @@ export class Election {
    * `signal` withdraws from the election and aborts the term, and so does a shutdown of the node. `timeout` limits the
    * wait for the first term. With a `fence`, this rejects with ENDED_HOLD once the signal of that is aborted.
    *
-   * During a shutdown it rejects only when the node's jobs have ended, because many programs exit at that rejection.
+   * During a shutdown it settles only when the node's jobs have ended, because many programs clean up or exit then.
    */
   async lead<T>(work: (term: Term) => T | Promise<T>, options: WriteOptions = {}): Promise<T> {
     // A job or a term must not wait for its own end.
     const isNested = Boolean(enclosingWorks()?.length);
     try {
       return await this.#campaign(work, options);
-    } catch (error) {
+    } finally {
       if (!isNested) await afterJobs(this.#source);
-      throw error;
     }
   }
 

@@ -179,7 +179,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
       wait: async (limit) => {
         if (!this.delaysGrants) return;
         // An event need not have a zxid, so only a reply makes `lastZxid` cover the changes that remain to be read.
-        if (!this.#tracker!.isComplete) await statAt(session, this.path, limit).catch(() => {});
+        const isUndated = this.#tracker instanceof WatchTracker && !this.#tracker.isComplete;
+        if (isUndated) await statAt(session, this.path, limit).catch(() => {});
         await this.reached(session.lastZxid, { signal: limit });
       },
     };
@@ -214,7 +215,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
         if (isOpen !== (fed !== undefined)) use(isOpen).resume();
         else if (hasGap) fed?.reload();
       },
-      received: (records) => fed?.take(records),
+      received: (records, since) => fed?.take(records, since),
+      delaying: () => fed?.delaying(),
       overflowed: () => fed?.reload(),
     });
     use(feed !== undefined);

@@ -1,8 +1,10 @@
+import type Long from 'long';
 import { Err } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { compareZxid, zxidEquals } from '../../base/model/zxid.ts';
 import type { SubtreeFeed } from '../../client/session/subtree-feed.ts';
+import { deferOnce } from '../../io/async/defer-once.ts';
 import { FeedEvent, type FeedRecord } from '../../io/wire/feed.ts';
 import { ZnodeData } from '../../tree/znode-data.ts';
 import { SubtreeTracker, type Tracking } from './subtree-tracker.ts';
@@ -14,17 +16,21 @@ const hasDataOf = (znode: ZnodeData | undefined, stat: Stat): boolean =>
   znode !== undefined && zxidEquals(znode.stat.mzxid, stat.mzxid) && znode.stat.mtime === stat.mtime;
 
 /**
- * The tracker for a server with feeds. After the scan it takes each transaction from the feed, and reads nothing. The
- * exceptions are a znode that has become readable, and large data that the server has left out because the client is
- * behind.
+ * The tracker for a server with feeds. After the scan it takes each transaction from the feed, and reads only
+ * a znode that has become readable. The transactions that arrive in one turn of the event loop are shown together, so
+ * that slow listeners skip states instead of falling behind.
  */
 export class FedTracker extends SubtreeTracker {
   readonly #feed: SubtreeFeed;
   /** The last Stat that the feed has for each outdated znode. A reply that is handled later can be older. */
   readonly #newest = new Map<string, Stat>();
+  /** Whether it has taken records that it has not tried to show. */
+  #hasTaken = false;
+  readonly #settleLater = deferOnce(this.clock, () => this.#hasTaken && this.settled());
 
   constructor(tracking: Tracking, feed: SubtreeFeed) {
-    super(tracking);
+    // A feed has only whole states to show.
+    super({ ...tracking, options: { ...tracking.options, maxDelay: Number.POSITIVE_INFINITY } });
     this.#feed = feed;
   }
 
@@ -37,7 +43,12 @@ export class FedTracker extends SubtreeTracker {
   }
 
   override get isComplete(): boolean {
-    return super.isComplete && this.#feed.isOpen;
+    return super.isComplete && this.#isLevel && !this.#hasTaken;
+  }
+
+  /** Whether the feed has reported every transaction up to the session's `lastZxid`. */
+  get #isLevel(): boolean {
+    return this.#feed.isOpen && !this.#feed.isDelayed;
   }
 
   protected get standstillCause(): string {
@@ -49,14 +60,22 @@ export class FedTracker extends SubtreeTracker {
     if (this.isActive) this.scan();
   }
 
-  /** Applies the records of one transaction. */
-  take(records: readonly FeedRecord[]): void {
+  /** Shows the state so far, because no other is whole until the delayed records have arrived. */
+  delaying(): void {
     if (!this.isActive) return;
-    for (const record of records) if (!this.options.omits?.(record.path)) this.#take(record);
     this.settled();
+    if (this.isActive) this.beginDelay();
   }
 
-  #take(record: FeedRecord): void {
+  /** Applies the records of the transactions after `since`. */
+  take(records: readonly FeedRecord[], since: Long): void {
+    if (!this.isActive) return;
+    for (const record of records) if (!this.options.omits?.(record.path)) this.#take(record, since);
+    this.#hasTaken = true;
+    this.#settleLater();
+  }
+
+  #take(record: FeedRecord, since: Long): void {
     const { path } = record;
     if (!('stat' in record)) {
       this.#newest.delete(path);
@@ -65,7 +84,7 @@ export class FedTracker extends SubtreeTracker {
       return;
     }
     const { stat } = record;
-    const isCreated = zxidEquals(stat.czxid, this.session.lastZxid);
+    const isCreated = compareZxid(stat.czxid, since) > 0;
     const hasUnknownChildren = !isCreated && stat.numChildren > 0 && !this.copy.has(path);
     if (isCreated) this.noteExistence(path, true);
     const isWhole = this.#put(
@@ -104,6 +123,7 @@ export class FedTracker extends SubtreeTracker {
 
   override settled(): void {
     if (this.#newest.size > 0 && !this.hasOutdated) this.#newest.clear();
-    if (this.#feed.isOpen) super.settled();
+    this.#hasTaken = false;
+    if (this.#isLevel) super.settled();
   }
 }

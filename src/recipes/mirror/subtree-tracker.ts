@@ -65,7 +65,7 @@ export abstract class SubtreeTracker extends ChildTracker {
   /** False before the first full scan and after `stop`, when events are ignored. */
   protected isActive = false;
   #hasBegun = false;
-  /** Runs while reads are outstanding. */
+  /** Runs while the copy is not consistent. */
   readonly #delay: Timer;
   #steps = 0;
 
@@ -133,8 +133,13 @@ export abstract class SubtreeTracker extends ChildTracker {
   }
 
   protected override want(path: string, isScan: boolean): void {
-    if (!this.#delay.isSet) this.restartDelay();
+    this.beginDelay();
     super.want(path, isScan);
+  }
+
+  /** The copy is not consistent from now on, unless that was so already. */
+  protected beginDelay(): void {
+    if (!this.#delay.isSet) this.restartDelay();
   }
 
   /** Reads a znode, with the names of its children if it is new or part of a scan. */

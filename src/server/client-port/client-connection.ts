@@ -131,10 +131,6 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     return limiter.isWaiting(this) || allowance.isWaiting(this) || pool.isHeld(this);
   }
 
-  get isBehind(): boolean {
-    return this.#out.isBehind;
-  }
-
   // ---- the socket ----
 
   opened(): void {}

@@ -102,7 +102,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.allowance = new TurnAllowance(options.clock);
     this.limiter = new RequestLimiter(options.clock, port.globalOutstandingLimit, options.account);
     this.pool = new OutputPool(options.account);
-    this.reads = new ClientReads(replica.control, replica.access, events, options);
+    this.reads = new ClientReads(replica.control, replica.access, events, this.pool, options);
     this.sessions = new ClientSessions(options, this, replica);
     this.report = new PortReport(options, replica.control, this);
   }

@@ -7,7 +7,7 @@ import type { Access } from '../../client/session/access.ts';
 import type { TreeEvents, TreeWatcher } from '../../client/session/tree-events.ts';
 import { writeNames } from '../../io/wire/client-replies.ts';
 import type { ReadRequest, SetWatchesRequest, WatchingReadRequest } from '../../io/wire/client-requests.ts';
-import { FEED_PATH } from '../../io/wire/feed.ts';
+import { FEED_ACK_PATH, FEED_PATH } from '../../io/wire/feed.ts';
 import type { JuteWriter } from '../../io/wire/jute.ts';
 import { inner } from '../../tree/paths.ts';
 import { CHILDREN, FIRST_CHILD } from '../../tree/store/znode-table.ts';
@@ -16,6 +16,7 @@ import type { ResolvedOptions } from '../options/resolve.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
 import type { Client, ReadService } from './client.ts';
 import { Feeds } from './feeds.ts';
+import type { OutputPool } from './output.ts';
 import { Reads } from './reads.ts';
 
 /** The weight of a read is its bytes, and this much for each name or path, which takes far longer than a copy. */
@@ -38,13 +39,19 @@ export class ClientReads implements ReadService, TreeWatcher {
   readonly #metrics: ServerMetrics;
   #wasWatching = false;
 
-  constructor(control: ReplicaControl, access: Access, tree: TreeEvents, { metrics, account }: ResolvedOptions) {
+  constructor(
+    control: ReplicaControl,
+    access: Access,
+    tree: TreeEvents,
+    pool: OutputPool,
+    { metrics, account }: ResolvedOptions,
+  ) {
     this.#metrics = metrics;
     this.#control = control;
     this.#access = access;
     this.#tree = tree;
     this.#reads = new Reads(() => control.tree, access, this.#watches, account.share('listings'));
-    this.feeds = new Feeds(access);
+    this.feeds = new Feeds(control, access, pool);
     this.tables = [this.#watches, this.feeds.table];
     tree.add(this);
   }
@@ -54,6 +61,12 @@ export class ClientReads implements ReadService, TreeWatcher {
     const err = isFeed ? this.#setFeed(client, record, w) : this.#reads.answer(client, record, auth, w);
     this.update();
     return err;
+  }
+
+  /** A new feed must not begin among the delayed records of others, which can be older than its first reads. */
+  beforeListing(client: Client, path: string): void {
+    if (path === FEED_ACK_PATH) this.feeds.acknowledged(client);
+    else if (path.startsWith(FEED_PATH)) this.feeds.release(client);
   }
 
   #setFeed(client: Client, { path, watch }: WatchingReadRequest, w: JuteWriter): number {
@@ -73,7 +86,7 @@ export class ClientReads implements ReadService, TreeWatcher {
       case Op.getData:
       case Op.getChildren:
       case Op.getChildren2:
-        return this.#weightAt(record, leastData);
+        return record.path === FEED_ACK_PATH ? this.feeds.heldBytes(client) : this.#weightAt(record, leastData);
       case Op.multiRead:
         return record.ops.reduce((sum, part) => sum + NAME_WEIGHT + this.#weightAt(part, leastData), 0);
       case Op.getEphemerals:

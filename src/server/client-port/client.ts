@@ -53,8 +53,6 @@ export interface Client {
   readonly isStranger: boolean;
   /** Whether the server has stopped reading from the client for a reason of its own, so that silence says nothing. */
   readonly isHeld: boolean;
-  /** Whether events pile up for this client, or for all of them. */
-  readonly isBehind: boolean;
   /** Whether the client has sent anything since the last call. */
   takeActivity(): boolean;
   /** Completes the handshake: the session belongs to this connection. */
@@ -110,6 +108,8 @@ export interface ReadService {
   answer(client: Client, record: ReadRequest, auth: readonly Id[], w: JuteWriter): number;
   /** What the read would cost now, in time and memory. `leastData` is the least size to assume for a znode's data. */
   weightOf(client: Client, record: ReadRequest, leastData: number): number;
+  /** Sends the events that must precede the reply to a getChildren of this path. */
+  beforeListing(client: Client, path: string): void;
   /** Registers watches again, and sends the events that they have missed. */
   restoreWatches(client: Client, record: SetWatchesRequest): void;
 }

@@ -1,4 +1,3 @@
-import type Long from 'long';
 import { EventType, type EventTypeCode, Perms } from '../../base/model/codes.ts';
 import type { Acl } from '../../base/model/records.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
@@ -8,6 +7,7 @@ import { inner, outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { WatchTable } from '../../tree/watches.ts';
 import type { Client } from './client.ts';
+import { FeedFlow } from './feed-flow.ts';
 
 /** What the current transaction has done to a znode. */
 interface Change {
@@ -19,7 +19,7 @@ interface Change {
   lastAcl: readonly Acl[] | undefined;
 }
 
-/** The clients that have got a record of the current transaction, with the parents whose Stat they need. */
+/** The clients that the current transaction concerns, with the parents whose Stat they need. */
 type Served = Map<Client, Set<string>>;
 
 /**
@@ -28,11 +28,16 @@ type Served = Map<Client, Set<string>>;
  */
 export class Feeds {
   readonly table = new WatchTable<Client>();
+  readonly #source: { readonly tree: ZnodeTree };
   readonly #access: Access;
+  readonly #pool: { readonly isCongested: boolean };
+  readonly #flows = new WeakMap<Client, FeedFlow>();
   #changes = new Map<string, Change>();
 
-  constructor(access: Access) {
+  constructor(source: { readonly tree: ZnodeTree }, access: Access, pool: { readonly isCongested: boolean }) {
+    this.#source = source;
     this.#access = access;
+    this.#pool = pool;
   }
 
   changed(type: EventTypeCode, path: string, acl: readonly Acl[]): void {
@@ -43,44 +48,85 @@ export class Feeds {
     if (type === EventType.nodeDeleted) change.lastAcl ??= acl;
   }
 
-  /** Sends the records of a transaction. Must be called before any reply that reflects it. */
-  applied(tree: ZnodeTree, zxid: Long): void {
+  /** Sends the records of the last transaction. Must be called before any reply that reflects it. */
+  applied(): void {
     if (this.#changes.size === 0) return;
+    const { tree } = this.#source;
     const served: Served = new Map();
-    for (const change of this.#changes.values()) this.#sendChange(tree, zxid, change, served);
-    for (const [client, parents] of served) {
-      for (const path of parents) this.#sendParent(tree, zxid, path, client);
-      client.event(FeedEvent.end, '', zxid);
-    }
+    for (const change of this.#changes.values()) this.#sendChange(tree, change, served);
     this.#changes = new Map();
+    for (const [client, parents] of served) {
+      const flow = this.#flowOf(client);
+      for (const path of parents) if (!flow.held.has(path)) this.#sendState(tree, path, client, FeedEvent.stat);
+      flow.end(tree.lastZxid);
+    }
   }
 
-  #sendChange(tree: ZnodeTree, zxid: Long, { path, clients, changesParent, lastAcl }: Change, served: Served): void {
+  /** The client has answered a probe. */
+  acknowledged(client: Client): void {
+    const flow = this.#flows.get(client);
+    flow?.acknowledged();
+    if (flow?.isBehind) flow.probe(this.#source.tree.lastZxid);
+    else this.release(client);
+  }
+
+  /** Sends the current state of the znodes that were held back. */
+  release(client: Client): void {
+    const flow = this.#flows.get(client);
+    if (flow === undefined || flow.held.size === 0) return;
+    const { tree } = this.#source;
+    for (const path of [...flow.held.keys()]) this.#sendState(tree, path, client, FeedEvent.written);
+    flow.end(tree.lastZxid);
+  }
+
+  /** The bytes that {@link release} would send. */
+  heldBytes(client: Client): number {
+    return (this.#flows.get(client)?.held.values() ?? [].values()).reduce((sum, bytes) => sum + bytes, 0);
+  }
+
+  #sendChange(tree: ZnodeTree, { path, clients, changesParent, lastAcl }: Change, served: Served): void {
     const slot = tree.table.find(inner(path));
-    const written =
-      slot === 0 ? undefined : { type: FeedEvent.written, path, data: tree.table.data(slot), stat: tree.stat(slot) };
+    const bytes = slot === 0 ? 0 : tree.table.dataLength(slot);
+    const isLarge = bytes > THRESHOLDS.portSmallDataBytes;
+    let written: FeedRecord | undefined;
     for (const client of clients) {
-      let record: FeedRecord;
-      if (written !== undefined && this.#access.permitsSlot(slot, Perms.READ, client.auth)) {
-        // A client that is behind reads large data itself, so it skips the states that its connection cannot carry.
-        const omitsData = written.stat.dataLength > THRESHOLDS.portSmallDataBytes && client.isBehind;
-        record = omitsData ? { type: FeedEvent.stat, path, stat: written.stat } : written;
-      } else if (lastAcl !== undefined && this.#access.permitsBy(lastAcl, Perms.READ, client.auth))
-        record = { type: FeedEvent.deleted, path };
+      const flow = this.#flowOf(client);
+      if (slot !== 0 && this.#access.permitsSlot(slot, Perms.READ, client.auth)) {
+        if (isLarge ? flow.isBehind || this.#pool.isCongested : flow.isBehind && flow.hasRoomFor(path))
+          flow.held.set(path, bytes);
+        else {
+          written ??= { type: FeedEvent.written, path, data: tree.table.data(slot), stat: tree.stat(slot) };
+          flow.send(written, tree.lastZxid);
+        }
+      } else if (lastAcl !== undefined && (flow.held.has(path) || this.#mayRead(client, lastAcl)))
+        flow.send({ type: FeedEvent.deleted, path }, tree.lastZxid);
       else continue;
-      client.event(record.type, path, zxid, record);
       const parents = served.getOrInsertComputed(client, () => new Set());
       if (changesParent) parents.add(outer(parentOf(path)));
     }
   }
 
-  /** The path of a readable child has already revealed the name of a forbidden parent. */
-  #sendParent(tree: ZnodeTree, zxid: Long, path: string, client: Client): void {
+  /** The client may know the name of this znode, from an earlier ACL or from the path of a readable child. */
+  #sendState(
+    tree: ZnodeTree,
+    path: string,
+    client: Client,
+    type: typeof FeedEvent.written | typeof FeedEvent.stat,
+  ): void {
     const slot = tree.table.find(inner(path));
     if (slot === 0) return;
-    const record: FeedRecord = this.#access.permitsSlot(slot, Perms.READ, client.auth)
-      ? { type: FeedEvent.stat, path, stat: tree.stat(slot) }
-      : { type: FeedEvent.forbidden, path };
-    client.event(record.type, path, zxid, record);
+    let record: FeedRecord;
+    if (!this.#access.permitsSlot(slot, Perms.READ, client.auth)) record = { type: FeedEvent.forbidden, path };
+    else if (type === FeedEvent.stat) record = { type, path, stat: tree.stat(slot) };
+    else record = { type, path, data: tree.table.data(slot), stat: tree.stat(slot) };
+    this.#flowOf(client).send(record, tree.lastZxid);
+  }
+
+  #mayRead(client: Client, acl: readonly Acl[]): boolean {
+    return this.#access.permitsBy(acl, Perms.READ, client.auth);
+  }
+
+  #flowOf(client: Client): FeedFlow {
+    return this.#flows.getOrInsertComputed(client, () => new FeedFlow(client));
   }
 }

@@ -144,8 +144,6 @@ export class Output implements Flushable, Work {
   #frame = 0;
   /** This connection's share of the pool's `waiting`. */
   #waiting = 0;
-  /** Set when events have piled up behind output that the client has not read, until it has read everything. */
-  #hasBacklog = false;
   #closed = false;
   /** Whether the turn, or the caller of {@link cork}, will flush this output. */
   #flushScheduled = false;
@@ -176,11 +174,6 @@ export class Output implements Flushable, Work {
     return this.#sweeps > 1;
   }
 
-  /** Whether events pile up for this client, or for all of them. */
-  get isBehind(): boolean {
-    return this.#hasBacklog || this.#pool.isCongested;
-  }
-
   /**
    * Counts an event that has been written, and returns why the connection must be closed, if it must. A client is slow
    * only if it has left earlier output unread, and it has time for a large reply.
@@ -189,9 +182,7 @@ export class Output implements Flushable, Work {
     this.#addEvents(bytes);
     const events = this.#events;
     if (events > OUT_BYTES && this.#pool.lacksMemoryForEvents) return 'no memory';
-    if (this.#inFlight === null || this.#socket.pending === 0) return undefined;
-    this.#hasBacklog ||= events > THRESHOLDS.portHighWater;
-    if (events <= this.#inFlight.pos) return undefined;
+    if (this.#inFlight === null || events <= this.#inFlight.pos || this.#socket.pending === 0) return undefined;
     return events > (this.#pool.isCongested ? THRESHOLDS.portHighWater : THRESHOLDS.portBacklog) ? 'slow' : undefined;
   }
 
@@ -303,9 +294,7 @@ export class Output implements Flushable, Work {
     this.#inFlight = null;
     if (this.#writer !== null) this.#send();
     this.#pool.resumeHeld();
-    if (!this.isEmpty) return;
-    this.#hasBacklog = false;
-    this.#owner.drained();
+    if (this.isEmpty) this.#owner.drained();
   };
 
   /** Discards all unsent output. */

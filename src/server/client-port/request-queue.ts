@@ -422,6 +422,7 @@ export class RequestQueue {
       reads.restoreWatches(this.#client, record);
       return this.#header(xid, zxid, Err.ok);
     }
+    if (record.op === Op.getChildren) reads.beforeListing(this.#client, record.path);
     const w = this.#out.begin();
     writeReplyHeader(w, xid, zxid, Err.ok);
     const err = reads.answer(this.#client, record, auth, w);

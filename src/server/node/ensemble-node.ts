@@ -805,7 +805,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #applied(txn: Txn, result: TxnResult | null): void {
     this.#options.audit?.applied(txn, result);
     this.#changes.applied(txn);
-    if (this.#servesClients) this.#port.reads.feeds.applied(this.#engine.tree, txn.header.zxid);
+    if (this.#servesClients) this.#port.reads.feeds.applied();
     this.#watches.flush();
     // While the replica catches up, events are buffered, and the zxid waiters wait too.
     if (this.serving) this.#tree.advanced();

@@ -34,6 +34,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   fileReadBytes: [300, 2000],
   steadyMapKeys: [0],
   portBatchFlushes: [0, 2],
+  portFeedWindow: [0, 500],
   portSmallDataBytes: [0, 8],
   checksumViewBytes: [0, 64],
   lastCounter: [5, 40, 150],

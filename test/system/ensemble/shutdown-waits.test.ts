@@ -52,6 +52,6 @@ test.concurrent.each([
   expect(await terminate({}, accident)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
 });
 
-test.concurrent('a program that exits when its candidate rejects finishes its job first', async () => {
+test.concurrent('a program that exits when its candidate rejects or its term returns finishes its job first', async () => {
   expect(await terminate({}, 'exit')).toMatchObject({ code: 2, stdout: 'working\nfinished\n' });
 });

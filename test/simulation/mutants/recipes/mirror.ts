@@ -60,12 +60,12 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 20,
   },
   {
-    name: 'mirror: data that a feed has left out is not read',
-    why: 'the znode keeps its old data',
+    name: 'mirror: a delayed feed counts as level with its session',
+    why: 'replies are then ahead of its records',
     rule: 'mirror',
     file: fed,
-    find: '(hasUnknownChildren || !isWhole)',
-    replace: 'hasUnknownChildren',
+    find: ' && !this.#feed.isDelayed',
+    replace: '',
     seeds: 20,
   },
   {

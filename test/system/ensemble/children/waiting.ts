@@ -116,7 +116,10 @@ for (const [kind, source] of Object.entries<Session | KeptSession>(sources)) {
 for (const [name, wait] of Object.entries(OF_NODE)) record('node', name, wait());
 
 const candidate = new Election(node.session, '/candidate').lead(idle);
-if (accident === 'exit') candidate.catch(() => process.exit(2));
+if (accident === 'exit') {
+  const returning = (term: { signal: AbortSignal }) => idle(term).catch(() => {});
+  void Promise.race([candidate, new Election(node.session, '/led').lead(returning)]).finally(() => process.exit(2));
+}
 const waiter = new Lock(node.session, '/lock').acquire();
 const jobs = new Queue(node.session, '/jobs', { codec: text });
 await jobs.put('invoice');

@@ -52,7 +52,7 @@ async function recordsOf(sim, session: Session, path: string): Promise<string[]>
   const names = Object.fromEntries(Object.entries(FeedEvent).map(([name, type]) => [type, name]));
   const transactions: string[] = [];
   const received = (records) => transactions.push(records.map((one) => `${names[one.type]} ${one.path}`).join(', '));
-  await sim.run(new Promise((answered) => internalsOf(session).openFeed!(path, { answered, received })));
+  await sim.run(new Promise((answered) => internalsOf(session).openFeed!(path, { answered, received, delaying() {} })));
   return transactions;
 }
 
@@ -152,19 +152,45 @@ it('mirrors of one session overlap below a chroot, and the last of a path closes
   expect(node.metrics().clientWatches).toBe(0);
 });
 
-it('a client skips the states of a large value that its connection cannot carry, and can still write', async () => {
-  const { sim, node, client, session, steadily } = await started();
-  await sim.run(node.session.create('/large', '0'));
-  const mirror = mirrorTree(session, '/large');
+it.each([
+  [100_000, 50],
+  [800, 0.4],
+])('a client skips the states of a value of %d bytes that its connection cannot carry', async (bytes, interval) => {
+  const { sim, node, client, session, warnings, steadily, open } = await started();
+  await sim.run(node.session.create('/hot', '0'));
+  const [mirror] = [mirrorTree(session, '/hot'), await open(session)];
   await sim.run(mirror.ready());
-  const states = vi.fn();
-  session.on('state', states);
-  sim.network.slowReader(client.id, 2000);
-  steadily((n) => node.session.setData('/large', `${n}`.padEnd(200_000)), 20);
-  await sim.advance(10_000);
-  await sim.run(session.create('/own', null, { timeout: 5000 }));
-  expect(node.tree.exists('/large')!.version - mirror.exists('/large')!.version).toBeLessThan(150);
-  expect(states).not.toHaveBeenCalled();
+  sim.network.slowReader(client.id, 1000);
+  steadily((n) => node.session.setData('/hot', `${n}`.padEnd(bytes)), interval);
+  const age = () => node.tree.exists('/hot')!.mtime - mirror.exists('/hot')!.mtime;
+  sim.always('the mirror is recent', () => mirror.isCurrent && age() < 600);
+  await sim.advance(1500);
+  await sim.run(new Lock(session, '/lock').run(() => {}, { timeout: 2000 }));
+  expect(warnings).toEqual([]);
+});
+
+it('a mirror shows the transactions of one turn together', async () => {
+  const { sim, node, client, session } = await started();
+  await sim.run(node.session.create('/hot'));
+  const mirror = mirrorTree(session, '/hot');
+  await sim.run(mirror.ready());
+  const versions: unknown[] = [];
+  mirror.on('change', () => versions.push(mirror.exists('/hot')!.version));
+  sim.pause(client.id, 100);
+  await sim.run(Promise.all([1, 2, 3].map(() => node.session.setData('/hot', ''))));
+  await sim.advance(200);
+  expect(versions).toEqual([3]);
+});
+
+it('a znode that was held back is not sent once the session may no longer read it', async () => {
+  THRESHOLDS.portFeedWindow = 0;
+  const { sim, node, session } = await started();
+  await sim.run(node.session.createPath('/r/a'));
+  const transactions = await recordsOf(sim, session, '/r');
+  await sim.run(node.session.setData('/r/a', 'public'));
+  await sim.run(Promise.all([node.session.setData('/r/a', 'public'), node.session.setAcl('/r/a', HIDDEN)]));
+  await sim.advance(100);
+  expect(transactions).toEqual(['written /r/a', 'forbidden /r/a']);
 });
 
 it('a large value for many clients stays within the memory for output', async () => {
@@ -180,14 +206,14 @@ it('a large value for many clients stays within the memory for output', async ()
   await sim.until(() => mirrors.every((mirror) => mirror.exists('/large')?.dataLength === 200_000));
 });
 
-it('a client that cannot carry small records is cut off, and recovers', async () => {
+it('a client that cannot carry the records of many small znodes is cut off, and recovers', async () => {
   const { sim, node, client, session, steadily } = await started();
   THRESHOLDS.portBacklog = 20_000;
-  await sim.run(node.session.create('/small', '0'));
+  await sim.run(node.session.create('/small'));
   const mirror = mirrorTree(session, '/small');
   await sim.run(mirror.ready());
   sim.network.slowReader(client.id, 10);
-  const stop = steadily((n) => node.session.setData('/small', `${n}`.padEnd(1000)), 1);
+  const stop = steadily((n) => node.session.create(`/small/${n}`, ''.padEnd(1000)), 1);
   await sim.until(() => node.metrics().clientConnections === 0, 5000);
   stop();
   sim.heal();

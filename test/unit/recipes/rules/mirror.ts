@@ -2,7 +2,6 @@ import { compareZxid, type Session, ZabError, type ZnodeData } from 'zab-ensembl
 import { mirrorTree, type SubtreeReader, type TreeMirror } from 'zab-ensemble/recipes';
 import type { Chance, ExploreOptions } from 'zab-ensemble/testing';
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
-import { Output } from '../../../../src/server/client-port/output.ts';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { type Contender, contest, distanceClients, type Rule } from '../support/contest.ts';
 import { atOldServers, withoutEventZxids, withReadLimit } from '../support/old-server.ts';
@@ -93,19 +92,12 @@ const FAULTS: ExploreOptions['faults'] = {
   longest: 2500,
 };
 
-/** In every third run the servers often leave the data out of a feed, as they do for a client that is behind. */
-function omitData(sim: Simulator): void {
-  const chance = sim.chance.fork('omitted data');
-  THRESHOLDS.portSmallDataBytes = 0;
-  Object.defineProperty(Output.prototype, 'isBehind', { get: () => sim.seed % 3 === 0 && chance.chance(0.3) });
-}
-
 /** A mirror shows nothing but what has been, never goes back, and catches up. */
 export const mirror: Rule = (options) => {
-  const { portSmallDataBytes } = THRESHOLDS;
-  const isBehind = Object.getOwnPropertyDescriptor(Output.prototype, 'isBehind')!;
+  const { portFeedWindow } = THRESHOLDS;
   const begin = (sim: Simulator): Contender => {
-    omitData(sim);
+    // In every third run the servers hold most records of a feed back, as they do for a client that is behind.
+    THRESHOLDS.portFeedWindow = sim.seed % 3 === 0 ? 200 : portFeedWindow;
     const history = new History(sim);
     if (sim.seed % 2 === 0) distanceClients(sim);
     return async ({ source, node, clock, sleep, chance, label, turn }) => {
@@ -146,8 +138,5 @@ export const mirror: Rule = (options) => {
       }
     };
   };
-  return contest(begin, { faults: FAULTS, ...options }).finally(() => {
-    Object.assign(THRESHOLDS, { portSmallDataBytes });
-    Object.defineProperty(Output.prototype, 'isBehind', isBehind);
-  });
+  return contest(begin, { faults: FAULTS, ...options }).finally(() => Object.assign(THRESHOLDS, { portFeedWindow }));
 };
