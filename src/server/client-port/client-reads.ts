@@ -63,10 +63,8 @@ export class ClientReads implements ReadService, TreeWatcher {
     return err;
   }
 
-  /** A new feed must not begin among the delayed records of others, which can be older than its first reads. */
   beforeListing(client: Client, path: string): void {
     if (path === FEED_ACK_PATH) this.feeds.acknowledged(client);
-    else if (path.startsWith(FEED_PATH)) this.feeds.release(client);
   }
 
   #setFeed(client: Client, { path, watch }: WatchingReadRequest, w: JuteWriter): number {

@@ -49,10 +49,10 @@ export class FeedFlow {
     if (!isDelayed) this.#client.event(FeedEvent.end, '', zxid);
     else if (!this.#isDelayed) this.#client.event(FeedEvent.delayed, '', zxid);
     this.#isDelayed = isDelayed;
-    if (isDelayed || this.#sent - this.#confirmed > THRESHOLDS.portFeedWindow / 4) this.probe(zxid);
+    if (isDelayed || this.#sent - this.#confirmed > THRESHOLDS.portFeedWindow / 4) this.#probe(zxid);
   }
 
-  probe(zxid: Long): void {
+  #probe(zxid: Long): void {
     if (this.#probed !== undefined) return;
     this.#probed = this.#sent;
     this.#client.event(FeedEvent.probe, '', zxid);

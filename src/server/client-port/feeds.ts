@@ -62,24 +62,20 @@ export class Feeds {
     }
   }
 
-  /** The client has answered a probe. */
+  /**
+   * The client has answered a probe. It gets the znodes that were held back even if it is still behind, and so has a
+   * whole state in each round trip.
+   */
   acknowledged(client: Client): void {
     const flow = this.#flows.get(client);
     flow?.acknowledged();
-    if (flow?.isBehind) flow.probe(this.#source.tree.lastZxid);
-    else this.release(client);
-  }
-
-  /** Sends the current state of the znodes that were held back. */
-  release(client: Client): void {
-    const flow = this.#flows.get(client);
     if (flow === undefined || flow.held.size === 0) return;
     const { tree } = this.#source;
     for (const path of [...flow.held.keys()]) this.#sendState(tree, path, client, FeedEvent.written);
     flow.end(tree.lastZxid);
   }
 
-  /** The bytes that {@link release} would send. */
+  /** The bytes that {@link acknowledged} would send. */
   heldBytes(client: Client): number {
     return (this.#flows.get(client)?.held.values() ?? [].values()).reduce((sum, bytes) => sum + bytes, 0);
   }

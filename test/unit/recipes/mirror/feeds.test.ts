@@ -169,6 +169,18 @@ it.each([
   expect(warnings).toEqual([]);
 });
 
+it('a mirror keeps up if more than a window of deletions is always in flight', async () => {
+  THRESHOLDS.portFeedWindow = 100;
+  const { sim, node, session, steadily } = await started();
+  await sim.run(node.session.create('/churn'));
+  const mirror = mirrorTree(session, '/churn');
+  await sim.run(mirror.ready());
+  steadily((n) => Promise.all([node.session.create(`/churn/${n}`), node.session.delete(`/churn/${n - 1}`)]));
+  sim.always('the mirror is recent', () => node.tree.lastZxid.sub(mirror.lastZxid).lessThan(40));
+  await sim.advance(1000);
+  expect(mirror.nodeCount).toBe(2);
+});
+
 it('a mirror shows the transactions of one turn together', async () => {
   const { sim, node, client, session } = await started();
   await sim.run(node.session.create('/hot'));

@@ -128,6 +128,7 @@ export const mirror: Rule = (options) => {
           const zxid = chance.chance(0.02) ? await session.close() : await write(session, chance);
           if (zxid !== undefined) {
             await copy.reached(zxid);
+            check();
             turn();
           }
         } catch (error) {
