@@ -3,7 +3,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
 import { show } from '../../base/validation/values.ts';
 import { awaitRecord } from '../../client/kept/cleanup.ts';
-import { clockOf, isUnusable } from '../../client/kept/session-state.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { observerOf } from '../../client/session/activity.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
@@ -19,7 +19,7 @@ import { countWrite, registerFence, workUnder } from '../runtime/fence.ts';
 import { runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { checkRequestSize, LEAST_OPERATION } from '../runtime/request-size.ts';
-import { isTransient, isUnknown } from '../runtime/retry.ts';
+import { isEnding, isTransient, isUnknown } from '../runtime/retry.ts';
 import { acceptJob, delayShutdown, overdueSignal } from '../runtime/shutdown.ts';
 import type { Claim } from './claim.ts';
 import { QUEUE_USAGES } from './usages.ts';
@@ -242,8 +242,8 @@ export class ElementDelivery<T> implements Delivery<T> {
     try {
       await this.handOn(() => (pause === 0 ? claim.giveBack() : claim.delay(pause, claim.attempts)));
     } catch (error) {
-      // The element is back in the queue, or has been deleted.
-      if (!isUnusable(claim.context.session) && error !== this.#claim.lost.reason) throw error;
+      // The element returns to the queue with the end of the session, or has been deleted.
+      if (!isEnding(claim.context.session, error) && error !== this.#claim.lost.reason) throw error;
     }
   }
 

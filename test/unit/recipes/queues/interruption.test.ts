@@ -114,3 +114,11 @@ it('an interrupted last attempt leaves a dead letter that names the cause', asyn
   );
   expect(await run(queue.counts())).toEqual({ ...EMPTY, setAside: 1 });
 });
+
+it('the release of a delivery resolves after its node has stopped, and the element returns', async () => {
+  const { queue } = await filled();
+  const delivery = await run(queue.take());
+  await run(bed.sim.node(1).stop());
+  await run(delivery.release());
+  expect((await run(queueOf(await bed.sim.openSession(2), { clock: bed.sim.clock }).take())).value).toBe('job');
+});
