@@ -25,9 +25,11 @@ function logHas(dataDir: string, pattern: RegExp): boolean {
     .some((name) => pattern.test(readFileSync(join(folder, name), 'latin1')));
 }
 
-export const hasRefusedSection = (dataDir: string): boolean => logHas(dataDir, /zab-ensemble sections [\d,]+ refused /);
+export const hasRefusedSection = (dataDir: string): boolean =>
+  logHas(dataDir, /zab-ensemble sections \+?[\d,]+ refused /);
 
-export const hasIncrement = (dataDir: string): boolean => logHas(dataDir, /zab-ensemble sections [\d,]* ?counted \d/);
+export const hasIncrement = (dataDir: string): boolean =>
+  logHas(dataDir, /zab-ensemble sections \+?[\d,]* ?counted \d/);
 
 /**
  * Packs the directory `data` of a single server. Its log has transactions with refused sections, and increments that the
