@@ -108,7 +108,8 @@ it.each([
     // The reading stays in flight until its caller gives up.
     return new Promise((_, reject) => {
       given?.signal?.addEventListener('abort', () => reject(new ZabError('ABORTED', 'ABORTED', 'unknown', path)));
-      abort.abort();
+      // The update needs the reading only after its first attempt, which has missed the key, is refused.
+      sim.clock.setTimer(1000, () => abort.abort());
     });
   });
   await writeDuringOutage(id, 100);

@@ -15,7 +15,7 @@ import { createSimulation } from 'zab-ensemble/testing';
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import type { Simulator } from '../../../../src/testing/simulator.ts';
 import { latestTree } from '../../../support/latest-tree.ts';
-import { atOldServer, replaced, withoutEventZxids } from '../support/old-server.ts';
+import { atOldServer, replaced, withoutEventZxids, withoutFeeds } from '../support/old-server.ts';
 
 let sim: Simulator;
 let session: Session;
@@ -333,18 +333,20 @@ describe('over a slow link', () => {
     expect([...sums]).toEqual([0]);
   });
 
-  it('reports an unknown outcome for a write that is cancelled after it was sent', async () => {
-    const map = await open(await far(), newPath(), number);
+  // Only a map without a feed reads the new value after the reply.
+  it.each([
+    { when: 'before the reply', wrap: (plain: Session) => plain, timeout: 10, says: 'OPERATION_TIMEOUT' },
+    { when: 'after the reply', wrap: withoutFeeds, timeout: 35, says: 'does not show it yet' },
+  ])('reports an unknown outcome for a write that is cancelled $when', async ({ wrap, timeout, says }) => {
+    const map = await open(wrap(await far()), newPath(), number);
     await sim.run(map.set('k', 0));
-    // Before the reply, and between the reply and the read of the new value.
-    for (const timeout of [10, 35]) {
-      await rejection(map.set('k', timeout, { timeout })).toMatchObject({
-        code: 'OPERATION_TIMEOUT',
-        outcome: 'unknown',
-      });
-      await sim.until(() => map.get('k') === timeout);
-      await sim.run(map.set('k', 0));
-    }
+    await rejection(map.set('k', timeout, { timeout })).toMatchObject({
+      code: 'OPERATION_TIMEOUT',
+      outcome: 'unknown',
+      message: expect.stringContaining(says),
+    });
+    await sim.until(() => map.get('k') === timeout);
+    await sim.run(map.set('k', 0));
   });
 });
 
@@ -566,12 +568,22 @@ it('reports an entry that the session may not read, also to a writer', async () 
 
 it('continues in the next session of a kept session, and reports only what changed', async () => {
   const path = newPath();
-  const kept = keepSession((signal) => sim.connect({ signal }), { clock: sim.machine(1).clock });
+  let gap: Promise<unknown> | undefined;
+  const connect = async (signal: AbortSignal): Promise<Session> => {
+    await gap;
+    return sim.connect({ signal });
+  };
+  const kept = keepSession(connect, { clock: sim.machine(1).clock });
   const map = await open(kept, path, number);
   await sim.run(Promise.all([map.set('same', 1), map.set('gone', 1)]));
   const events: unknown[] = [];
   map.on('change', ({ key }) => events.push(key)).on('current', (isCurrent) => events.push(isCurrent));
-  await sim.run(Promise.all([kept.current!.close(), session.delete(`${path}/gone`)]));
+  // The key is deleted between the two sessions.
+  gap = Promise.resolve().then(async () => {
+    await kept.current!.close();
+    await session.delete(`${path}/gone`);
+  });
+  await sim.run(gap);
   await sim.run(map.set('new', 1));
   expect([events[0], events.slice(1).sort()]).toEqual([false, ['gone', 'new', true]]);
 });
