@@ -23,19 +23,29 @@ const lost = (what: string, advice: string): Loss => ({
   keys: [],
 });
 
-/** Throws a TypeError for a value that JSON would not preserve. */
-export function losslessJson(value: unknown): string {
-  const loss = lossIn(value, new WalkGuard(), 0);
+interface JsonWalk {
+  readonly guard: WalkGuard;
+  /** The length that the JSON may have, less the least that the visited parts take. */
+  room: number;
+}
+
+/** Throws a TypeError for a value that JSON would not preserve, or whose strings and parts alone exceed `room`. */
+export function losslessJson(value: unknown, room = Number.POSITIVE_INFINITY): string {
+  const walk = { guard: new WalkGuard(), room };
+  const loss = lossIn(value, walk, 0);
+  if (walk.room < 0) throw new TypeError('it is far larger than a request may be (maxRequestBytes)');
   if (loss === undefined) return JSON.stringify(value);
   const { what, keys } = loss;
   const path = keys.toReversed().slice(0, SHOWN_KEYS).join('.').slice(0, 200);
   throw new TypeError(`${keys.length === 0 ? 'it' : `its property ${JSON.stringify(path)}`} ${what}`);
 }
 
-function lossIn(value: unknown, walk: WalkGuard, depth: number, isReplacement = false): Loss | undefined {
+function lossIn(value: unknown, walk: JsonWalk, depth: number, isReplacement = false): Loss | undefined {
   // A `toJSON` can return a new object each time, so only the original reveals a cycle.
-  const obstacle = isReplacement ? undefined : walk.obstacleAt(value, depth);
+  const obstacle = isReplacement ? undefined : walk.guard.obstacleAt(value, depth);
   if (obstacle !== undefined) return { what: obstacle, keys: [] };
+  walk.room -= typeof value === 'string' ? value.length + 1 : 1;
+  if (walk.room < 0) return { what: 'is too large', keys: [] };
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return undefined;
   if (typeof value === 'number')
     return Number.isFinite(value) ? undefined : lost(String(value), 'use null or a string');
@@ -61,7 +71,9 @@ function lossIn(value: unknown, walk: WalkGuard, depth: number, isReplacement = 
   if (ofInstance !== undefined) return ofInstance;
   for (const key of Object.keys(value)) {
     const field = (value as Record<string, unknown>)[key];
-    const loss = field === undefined ? undefined : lossIn(field, walk, depth + 1);
+    if (field === undefined) continue;
+    walk.room -= key.length;
+    const loss = lossIn(field, walk, depth + 1);
     if (loss !== undefined) return below(key, loss);
   }
   return undefined;

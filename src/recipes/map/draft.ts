@@ -5,6 +5,7 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { LastWrite } from '../../client/session/late-work.ts';
 import { asLibrary } from '../../client/session/repeatable.ts';
+import { roomForValue } from '../runtime/request-size.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { bytesOf, type Codec, decoded } from '../values/codecs.ts';
@@ -50,16 +51,17 @@ export const keepsExpiry = (options: Lifetime | undefined): boolean => options?.
 
 /** Encodes a value, which the caller can have derived from the data `source`. Throws BAD_ARGUMENTS. */
 export function putOf<Input>(
-  { layout, codec }: MapParts<unknown, Input>,
+  parts: MapParts<unknown, Input>,
   key: string,
   value: Input,
   options: Lifetime | undefined,
   source?: Put['data'],
 ): Put {
+  const { layout, codec } = parts;
   checkKey(key, layout.path);
   const path = layout.entryOf(key);
   const expiry = expiryOf(options, path);
-  return { data: replaced(codec, source, value, path), expiry };
+  return { data: replaced(codec, source, value, path, roomForValue(parts.source())), expiry };
 }
 
 /** What the calls of an attempt have done with one key. */

@@ -20,7 +20,7 @@ import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
 import { mayHold } from '../runtime/lease.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
-import { checkRequestSize } from '../runtime/request-size.ts';
+import { checkRequestSize, roomForValue } from '../runtime/request-size.ts';
 import { retried } from '../runtime/retry.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { warn, warnOfException, warnOfUnheard } from '../runtime/warnings.ts';
@@ -415,7 +415,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     const stored = elements.map((element) => {
       // The session reports the exact size of a single element.
       checkRequestSize(this.#source, bytes, this.#path);
-      const value = encoded(this.#codec, element, this.#path);
+      const value = encoded(this.#codec, element, this.#path, roomForValue(this.#source));
       const data = key === undefined ? value : withHeader(key, value);
       bytes += leastBytesOf(this.#parents, data);
       return data;

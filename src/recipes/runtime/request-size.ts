@@ -16,3 +16,10 @@ export function checkRequestSize(source: object, bytes: number, path: string): v
   const { maxRequestBytes = Number.POSITIVE_INFINITY } = internalsOf(source);
   if (bytes > maxRequestBytes) throw tooLarge(`at least ${bytes}`, maxRequestBytes, path);
 }
+
+/**
+ * The size beyond which a value is not worth encoding, in bytes. One that repeats a part can be small in memory and vast
+ * as JSON. Below that size the session reports the exact one.
+ */
+export const roomForValue = (source: object): number =>
+  2 * (internalsOf(source).maxRequestBytes ?? Number.POSITIVE_INFINITY);

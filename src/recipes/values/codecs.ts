@@ -94,7 +94,7 @@ export function json<T>(check: (value: unknown) => T): Codec<T>;
 export function json<T>(): [JsonOf<T>] extends [T] ? Codec<T> : SchemaCodec<JsonOf<T>, T | JsonOf<T>>;
 export function json(validator?: StandardSchema<unknown> | ((value: unknown) => unknown)): Codec<unknown> {
   if (validator === undefined) {
-    const codec = withTraits({ isPlain: true, origin: ANY_VALUE }, { encode: losslessJson, decode: parse });
+    const codec = withTraits({ isPlain: true, origin: ANY_VALUE }, { encode: anyJson, decode: parse });
     return Object.defineProperty(codec, 'standardSchema', { value: ANY_VALUE });
   }
   // ArkType's schemas are functions too.
@@ -121,6 +121,8 @@ function storedJson(check: Check, input: string, output: unknown): StoredJson {
   const filled = withDefaults(check, input, output, root);
   return { data: withoutIgnored(check, filled, suspects), value: filled.value };
 }
+
+const anyJson = (value: unknown): string => losslessJson(value);
 
 const ANY_VALUE: StandardSchema<unknown> = { '~standard': { version: 1, validate: (value) => ({ value }) } };
 
@@ -205,10 +207,15 @@ export const bytesOf = (data: Uint8Array | string): Uint8Array =>
 
 /**
  * Encodes a value into a private copy of its data. Throws BAD_ARGUMENTS if the codec rejects the value, or would reject
- * the data.
+ * the data. Plain JSON that needs more than `room` bytes can be refused before it is built.
  */
-export function encoded<Input>(codec: Codec<unknown, Input>, value: Input, path: string): Uint8Array | string {
-  const data = unverified(codec, value, path);
+export function encoded<Input>(
+  codec: Codec<unknown, Input>,
+  value: Input,
+  path: string,
+  room?: number,
+): Uint8Array | string {
+  const data = unverified(codec, value, path, room);
   return traitsOf(codec).isPlain ? data : verified(codec, data, path).data;
 }
 
@@ -249,10 +256,16 @@ export function encodedInitial<Input>(
   return orElse(() => verified(codec, data, path).data, null);
 }
 
-function unverified<Input>(codec: Codec<unknown, Input>, value: Input, path: string): Uint8Array | string {
+function unverified<Input>(
+  codec: Codec<unknown, Input>,
+  value: Input,
+  path: string,
+  room?: number,
+): Uint8Array | string {
   try {
     if (isThenable(value)) throw new TypeError('it is a promise: await it first');
-    // The caller decodes the data, which runs the check.
+    if (codec.encode === anyJson) return losslessJson(value, room);
+    // The caller decodes the data, which runs the check. That can drop fields, so the size is still unknown.
     const data: Uint8Array | string | undefined = isCheckedJson(codec) ? losslessJson(value) : codec.encode(value);
     if (data === undefined || isThenable(data))
       throw new TypeError(`the codec returned ${data === undefined ? data : 'a promise'} instead of data`);

@@ -19,8 +19,14 @@ export function updated<T, Input>(
 }
 
 /** For a write that replaces the whole value, and so the fields of the `old` data that the schema ignores. */
-export function replaced<Input>(codec: Codec<unknown, Input>, old: Data | undefined, value: Input, path: string): Data {
-  return old === undefined ? encoded(codec, value, path) : revised(codec, () => old, value, path, false).data;
+export function replaced<Input>(
+  codec: Codec<unknown, Input>,
+  old: Data | undefined,
+  value: Input,
+  path: string,
+  room: number,
+): Data {
+  return old === undefined ? encoded(codec, value, path, room) : revised(codec, () => old, value, path, false).data;
 }
 
 function revised<T, Input>(

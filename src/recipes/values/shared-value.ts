@@ -11,6 +11,7 @@ import { withWaitOptions } from '../runtime/call.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { checkSession } from '../runtime/options.ts';
+import { roomForValue } from '../runtime/request-size.ts';
 import type { Codec, SchemaCodec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
 import { submitChange } from './updates.ts';
@@ -106,7 +107,8 @@ export class SharedValue<T, Input = T> {
   }
 
   async #write(value: Input, version: number | undefined, options: WriteOptions | undefined): Promise<boolean> {
-    return submitChange(this.#source, this.#znode, { data: this.#znode.encode(value), version }, options);
+    const data = this.#znode.encode(value, roomForValue(this.#source));
+    return submitChange(this.#source, this.#znode, { data, version }, options);
   }
 }
 markWrites(SharedValue.prototype, 'set', 'trySet', 'update');

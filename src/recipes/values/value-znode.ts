@@ -88,8 +88,8 @@ export class ValueZnode<T, Input = T> {
   }
 
   /** Throws BAD_ARGUMENTS for a value that cannot be stored, or that readers would reject. */
-  encode(value: Input): Uint8Array | string {
-    return encoded(this.#codec, value, this.path);
+  encode(value: Input, room?: number): Uint8Array | string {
+    return encoded(this.#codec, value, this.path, room);
   }
 
   /** The function that runs `change`, and tells `updated` whose result it returns. */

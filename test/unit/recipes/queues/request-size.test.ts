@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest';
-import { type Codec, keepSession, Queue, SharedMap, text } from 'zab-ensemble/recipes';
+import { expect, it, onTestFinished } from 'vitest';
+import { type Codec, json, keepSession, Queue, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
+import { createSimulation } from 'zab-ensemble/testing';
 import { PATH, QueueBed } from '../support/queue-bed.ts';
 
 const bed = new QueueBed();
@@ -48,4 +49,36 @@ it('a putAll that nearly fills a request is stored', async () => {
   const elements = Array(1000).fill('x'.repeat(975));
   await run(bed.queueOf(await open()).putAll(elements));
   expect(namesIn('entries')).toHaveLength(1000);
+});
+
+it.each([
+  ['elements', Array(1000).fill(0)],
+  ['a string', 'x'.repeat(1000)],
+  ['a name', { ['x'.repeat(1000)]: 0 }],
+])('JSON that repeats %s beyond the size of a request is refused before it is built', async (_, part) => {
+  let visits = 0;
+  const toJSON = (): unknown => {
+    visits++;
+    return part;
+  };
+  const vast = Array(10_000).fill({ toJSON });
+  const [session, codec] = [await open(), json<unknown>()];
+  const map = await run(SharedMap.open(session, '/map', { codec }));
+  const queue = new Queue(session, PATH, { codec });
+  const value = new SharedValue(session, '/value', { codec, initial: null });
+  for (const write of [() => map.set('key', vast), () => queue.put(vast), () => value.set(vast)]) {
+    visits = 0;
+    await expect(run<unknown>(write())).rejects.toMatchObject({ code: 'BAD_ARGUMENTS', outcome: 'not-done' });
+    expect(visits).toBeLessThan(vast.length / 4);
+  }
+});
+
+it('JSON that only a larger maxRequestBytes admits is stored', async () => {
+  const maxRequestBytes = 4 * 2 ** 20;
+  const sim = createSimulation({ seed: 1, servers: 1, ensemble: { maxRequestBytes } });
+  onTestFinished(() => sim.close());
+  await sim.start();
+  const map = await sim.run(SharedMap.open(sim.node(1), '/map', { codec: json<string[]>() }));
+  await sim.run(map.set('key', Array(4000).fill('x'.repeat(1000))));
+  expect(map.get('key')).toHaveLength(4000);
 });
