@@ -13,7 +13,8 @@ import { NodeMirror } from './node-mirror.ts';
 export interface MirrorOptions {
   /**
    * How long changes can be held back while the mirror waits for a consistent snapshot, in ms. After that it exposes
-   * each znode as last read, which can be part of a transaction.
+   * each znode as last read, which can be part of a transaction. It has no effect over the network at a server of this
+   * release, which sends only whole states.
    *
    * @default Infinity
    */
