@@ -16,4 +16,5 @@ export * from './queues/index.ts';
 export type { RecipeEvents } from './runtime/events.ts';
 export type { WriteOptions } from './runtime/fence.ts';
 export * from './schedules/index.ts';
+export * from './topics/index.ts';
 export * from './values/index.ts';

@@ -2,7 +2,7 @@ import type Long from 'long';
 
 /*
  * The names of those znodes of the recipes that the leader knows: a full tree has room for them
- * (tree/budget/bookkeeping.ts), or an increment uses them. Earlier releases, Curator and kazoo share them, so they cannot
+ * (tree/budget/bookkeeping.ts), or an increment or a subscription uses them. Earlier releases, Curator and kazoo share them, so they cannot
  * change.
  */
 
@@ -38,6 +38,10 @@ export function deadlineIn(data: string | null, mtime: number): number {
   if (data === null || !/^\+?\d+$/.test(data)) return Number.POSITIVE_INFINITY;
   return Number(data) + (data[0] === '+' ? mtime : 0);
 }
+
+/** The child of a topic that has its markers, and the path from the topic to the znode that carries its messages. */
+export const TOPIC_INTERNALS = '.topic';
+export const TOPIC_MESSAGE = `/${TOPIC_INTERNALS}/message`;
 
 /** The children of a schedule, and the prefix of the votes in `clocks`. */
 export const SCHEDULE = Object.freeze({

@@ -15,6 +15,7 @@ import { checkOptions } from '../session/call-options.ts';
 import { Drain, ShutdownError } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors, listenerErrorsOf } from '../session/listeners.ts';
+import type { ReadMessages } from '../session/topic-messages.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { SessionClock } from './session-clock.ts';
 import { isUnusable, whenOver } from './session-state.ts';
@@ -64,6 +65,7 @@ interface Owner {
   readonly random: Random;
   readonly logger: Logger;
   readonly listenerFailed: ListenerErrors;
+  readonly readMessages: ReadMessages;
 }
 
 export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSession {
@@ -113,6 +115,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
         return logger();
       },
       drain: this.#drain,
+      readMessages: owner?.readMessages,
       clock,
       random: { below: (bound) => this.#random.below(bound) },
       unavailableReason: (): unknown =>

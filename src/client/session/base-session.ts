@@ -111,6 +111,7 @@ export interface BaseSessionOptions {
   readonly isStopped?: SessionInternals['isStopped'];
   readonly hasZnode?: SessionInternals['hasZnode'];
   readonly peek?: SessionInternals['peek'];
+  readonly readMessages?: SessionInternals['readMessages'];
   readonly logger: Logger;
   /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
@@ -176,6 +177,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       isStopped: options.isStopped,
       hasZnode: options.hasZnode,
       peek: options.peek,
+      readMessages: options.readMessages,
       isResumed: options.isResumed,
       readMode: (path) => this.readMode(path, {}),
       processName: options.clock.now === monotonicNow ? hostProcess() : undefined,

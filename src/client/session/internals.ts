@@ -12,6 +12,7 @@ import type { Contact } from './contact.ts';
 import type { Drain } from './drain.ts';
 import type { LeaseTerms } from './lease-terms.ts';
 import type { FeedListener, SubtreeFeed } from './subtree-feed.ts';
+import type { ReadMessages } from './topic-messages.ts';
 import type { Feed } from './watches.ts';
 
 /** The key under which a session exposes its non-public state to the recipes. */
@@ -59,6 +60,8 @@ export interface SessionInternals {
   readonly hasZnode?: (path: string) => boolean;
   /** Like {@link hasZnode}, with the znode. Undefined if it is missing, or the session may not read it. */
   readonly peek?: (path: string) => ZnodeData | undefined;
+  /** Only `node.session` and the sessions of `openSession` have it. */
+  readonly readMessages?: ReadMessages;
   /** Rejects with NO_NODE on Apache ZooKeeper. */
   readMode(path: string): Promise<ZnodeMode>;
   /** Whether an earlier handle has had the session. */

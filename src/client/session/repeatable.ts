@@ -79,7 +79,7 @@ export function refusedWrite(call: PropertyKey): Promise<never> | undefined {
   if (run === undefined || run.isOver) return undefined;
   if (run !== runs.current) return void (run.write ??= call);
   const problem = `${String(call)} was called inside the function of an update or a transaction, which can be repeated`;
-  const advice = 'call it before or afterwards, or in a transaction use tx.put, tx.in(map) or tx.done';
+  const advice = 'call it before or afterwards, or in a transaction use tx.put, tx.publish, tx.in(map) or tx.done';
   const refused = Promise.reject((run.refusal ??= badArgument(`${problem}: ${advice}`, run.path)));
   refused.catch(() => {});
   return refused;

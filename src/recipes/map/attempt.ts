@@ -8,6 +8,7 @@ import { queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import type { Answer } from '../runtime/writer/write-call.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
+import { bytesOfMessage, type Message } from '../topics/messages.ts';
 import { CallDivision, type CallGroup, type KeyedCall } from './division.ts';
 import { Draft, type Journal, type KeyUse, type MapParts } from './draft.ts';
 import type { Footprint } from './footprint.ts';
@@ -24,6 +25,9 @@ export class Attempt implements Journal {
   readonly steps: QueueStep[] = [];
   /** The call of each step. */
   readonly #stepCallers: KeyedCall[] = [];
+  /** The messages for topics in call order, and the call of each. */
+  readonly #messages: Message[] = [];
+  readonly #messageCallers: KeyedCall[] = [];
   /** The size of the attempt before the call that ran last. */
   #stepsBefore = 0;
   #bytesBefore = 0;
@@ -65,12 +69,14 @@ export class Attempt implements Journal {
       if (use.callers.at(-1)?.key !== call.key) use.callers.push(call);
     }
     while (this.#stepCallers.length < this.steps.length) this.#stepCallers.push(call);
+    while (this.#messageCallers.length < this.#messages.length) this.#messageCallers.push(call);
   }
 
   /** Divides the calls that were kept. There is no group if none of them changes anything. */
   finish<Call extends KeyedCall>(calls: readonly Call[], sparesExpired?: boolean): CallGroup<Call>[] {
     const division = new CallDivision(calls);
     for (const draft of this.drafts.values()) draft.finish(division, sparesExpired);
+    for (const [i, message] of this.#messages.entries()) division.publish(this.#messageCallers[i], message);
     return division.hasChanges || this.steps.length > 0 ? division.finish(this.steps, this.#stepCallers) : [];
   }
 
@@ -90,6 +96,11 @@ export class Attempt implements Journal {
     this.footprint?.write(parents.entries);
   }
 
+  publish(message: Message): void {
+    this.#messages.push(message);
+    this.bytes += bytesOfMessage(message);
+  }
+
   /** Whether the call that ran last has completed a delivery. */
   get hasCompleted(): boolean {
     return this.steps.length > this.#stepsBefore && 'claim' in this.steps[this.#stepsBefore];
@@ -106,6 +117,7 @@ export class Attempt implements Journal {
   #undoWrites(): void {
     for (const use of this.touched) use.put = use.earlierPut;
     this.steps.length = this.#stepsBefore;
+    this.#messages.length = this.#messageCallers.length;
     this.bytes = this.#bytesBefore;
   }
 }

@@ -1,6 +1,7 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { QueueStep } from '../queues/transacted.ts';
 import type { Key } from '../runtime/writer/lane.ts';
+import type { Message } from '../topics/messages.ts';
 
 /** A call, of which only its lane matters here. */
 export interface KeyedCall {
@@ -13,6 +14,7 @@ export interface CallGroup<Call> {
   /** The operations on maps. The checks come first. */
   readonly operations: MultiOperation[];
   readonly steps: QueueStep[];
+  messages?: Message[];
 }
 
 /** A member of a disjoint-set forest. The root of a tree is its earliest lane. */
@@ -38,6 +40,7 @@ export class CallDivision<Call extends KeyedCall> {
   readonly #lanes = new Map<Key, LaneGroup<Call>>();
   readonly #checks: Owned[] = [];
   readonly #changes: Owned[] = [];
+  readonly #messages: (readonly [KeyedCall, Message])[] = [];
   #repeats = 0;
 
   constructor(calls: readonly Call[]) {
@@ -48,7 +51,7 @@ export class CallDivision<Call extends KeyedCall> {
   }
 
   get hasChanges(): boolean {
-    return this.#changes.length > 0;
+    return this.#changes.length > 0 || this.#messages.length > 0;
   }
 
   /** Each group of these callers gets the operations. */
@@ -64,6 +67,10 @@ export class CallDivision<Call extends KeyedCall> {
     this.#changes.push({ callers, operations });
   }
 
+  publish(caller: KeyedCall, message: Message): void {
+    this.#messages.push([caller, message]);
+  }
+
   unite(callers: readonly KeyedCall[]): void {
     for (let i = 1; i < callers.length; i++) {
       const [a, b] = [this.#groupOf(callers[0]), this.#groupOf(callers[i])];
@@ -77,6 +84,7 @@ export class CallDivision<Call extends KeyedCall> {
     if (!this.#areIndependent(steps, callers)) this.unite(callers);
     for (const call of this.#calls) this.#groupOf(call).calls.push(call);
     for (const [i, step] of steps.entries()) this.#groupOf(callers[i]).steps.push(step);
+    for (const [caller, message] of this.#messages) (this.#groupOf(caller).messages ??= []).push(message);
     for (const owned of this.#checks) this.#distribute(owned);
     for (const owned of this.#changes) this.#distribute(owned);
     return [...this.#lanes.values()].filter(({ parent }) => parent === undefined);

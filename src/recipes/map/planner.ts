@@ -30,6 +30,7 @@ import { WriteTurn } from '../runtime/writer/write-turn.ts';
 import type { Writer } from '../runtime/writer/writer.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import { unlessMissing } from '../runtime/znodes/reads.ts';
+import { PlannedMessages } from '../topics/transacted.ts';
 import { Attempt } from './attempt.ts';
 import { divideBlind } from './blind-plan.ts';
 import type { CallGroup } from './division.ts';
@@ -83,7 +84,11 @@ interface Prepared {
 interface MapSection extends Section<MapCall> {
   readonly group?: CallGroup<MapCall>;
   readonly queues?: PlannedSteps;
+  readonly topics?: PlannedMessages;
 }
+
+/** The operations on other recipes than maps. */
+type OtherRecipes = Pick<PlannedSteps, 'operations' | 'repair'>;
 
 interface MapPlan extends Plan<MapCall> {
   readonly prepared: Prepared;
@@ -250,7 +255,7 @@ export class MapPlanner implements Planner<MapCall, void> {
     return isNext;
   }
 
-  /** Adds the operations on queues. */
+  /** Adds the operations on queues and topics. */
   async #planOf(
     round: Round<MapCall>,
     prepared: Prepared,
@@ -260,15 +265,18 @@ export class MapPlanner implements Planner<MapCall, void> {
     const { attempt, calls, groups, incarnation } = prepared;
     const sections: MapSection[] = [];
     const fences: Fence[] = [];
+    let topics: PlannedMessages | undefined;
     for (const group of groups) {
       const queues = group.steps.length === 0 ? undefined : await planSteps(group.steps, session, signal);
       if (queues === undefined && group.steps.length > 0) return undefined;
       if (queues === CONFLICT) return this.#conflict(calls);
       if (queues?.full !== undefined && isSynced) throw queues.full;
       if (queues?.full !== undefined) return { prepared, calls, operations: [] };
-      const operations = queues === undefined ? group.operations : operationsOf([group, queues]);
+      let operations = queues === undefined ? group.operations : operationsOf([group, queues]);
+      if (group.messages !== undefined)
+        operations = operations.concat(await (topics ??= new PlannedMessages(session, signal)).add(group.messages));
       const sent = queues?.fences.length ? queues.sent : undefined;
-      sections.push({ calls: group.calls, operations, sent, group, queues });
+      sections.push({ calls: group.calls, operations, sent, group, queues, topics });
       if (queues !== undefined) fences.push(...queues.fences);
     }
     // Create the `.map` znode of each other map that lacks one. This map gets its own with its marker.
@@ -288,9 +296,14 @@ export class MapPlanner implements Planner<MapCall, void> {
         // The claim of a successor must not cost a transaction its room.
         if (!CONFLICTS.includes(error.number ?? 0) && sections.some(({ queues }) => queues?.hasSuccessors))
           return this.#planOf(round, prepared, true);
-        const queues = sections.find((section) => isOnQueue(section, failed))?.queues;
-        if (queues === undefined) return this.#refused(round, prepared, error, failed);
-        return this.#repair(round, prepared, queues, error, failed!);
+        const others =
+          failed &&
+          sections
+            .values()
+            .map((section) => othersWith(section, failed))
+            .find(Boolean);
+        if (others === undefined) return this.#refused(round, prepared, error, failed);
+        return this.#repair(round, prepared, others, error, failed!);
       },
       partlyRefused: (refusals) => this.#partlyRefused(round, prepared, refusals),
     };
@@ -301,27 +314,27 @@ export class MapPlanner implements Planner<MapCall, void> {
     prepared: Prepared,
     refusals: readonly Refusal<MapCall>[],
   ): Promise<Next<MapCall>> | undefined {
-    const ofQueues = refusals.filter(({ section, failed }) => isOnQueue(section, failed));
-    if (ofQueues.length === 0) return undefined;
-    const sections: MapSection[] = ofQueues.map(({ section }) => section);
-    const [{ err, failed }] = ofQueues;
+    const ofOthers = refusals.filter(({ section, failed }) => othersWith(section, failed));
+    if (ofOthers.length === 0) return undefined;
+    const sections: MapSection[] = ofOthers.map(({ section }) => section);
+    const [{ err, failed }] = ofOthers;
     const rest = {
       ...prepared,
       calls: sections.flatMap(({ calls }) => calls),
       groups: sections.map(({ group }) => group!),
     };
-    return this.#repair(round, rest, sections[0].queues!, ZabError.fromNumber(err, failed.path), failed);
+    return this.#repair(round, rest, othersWith(sections[0], failed)!, ZabError.fromNumber(err, failed.path), failed);
   }
 
-  /** A queue that was missing is no conflict. Functions that ran again could name another one each time. */
+  /** A queue or a topic that was missing is no conflict. Functions that ran again could name another one each time. */
   async #repair(
     round: Round<MapCall>,
     prepared: Prepared,
-    queues: PlannedSteps,
+    others: OtherRecipes,
     error: ZabError,
     failed: MultiOperation,
   ): Promise<Next<MapCall>> {
-    const isOutdated = (await queues.repair(error, failed)) === CONFLICT;
+    const isOutdated = (await others.repair(error, failed)) === CONFLICT;
     return isOutdated ? this.#conflict(prepared.calls, error.path) : this.#planOf(round, prepared, true);
   }
 
@@ -383,8 +396,9 @@ function releaseOthers(round: Round<MapCall>): void {
   for (const lane of round.lanes) if (!served.has(lane.key)) round.release(lane);
 }
 
-const isOnQueue = ({ queues }: MapSection, operation: MultiOperation | undefined): boolean =>
-  operation !== undefined && queues?.operations.includes(operation) === true;
+/** The part of a section that has an operation, unless that is on a map. */
+const othersWith = ({ queues, topics }: MapSection, operation: MultiOperation): OtherRecipes | undefined =>
+  [queues, topics].find((others) => others?.operations.includes(operation));
 
 /** Rejects unless the refusal of a transaction shows that the map was outdated. */
 async function requireConflict(

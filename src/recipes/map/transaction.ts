@@ -3,15 +3,17 @@ import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
 import { currentPayer } from '../../client/session/announcements.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { checkOptions } from '../../client/session/call-options.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import type { Claim } from '../queues/claim.ts';
 import type { Completion, Delivery } from '../queues/delivery.ts';
 import { type Batch, leastBytesOfPut, type QueuePart } from '../queues/puts.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
 import { QUEUE_PARTS } from '../queues/transacted.ts';
 import { QUEUE_USAGES } from '../queues/usages.ts';
-import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkFence, fenceOf, OF_TRANSACTION, type WriteOptions } from '../runtime/fence.ts';
 import { checkRequestSize, LEAST_OPERATION } from '../runtime/request-size.ts';
+import { TOPIC_PARTS } from '../topics/messages.ts';
+import type { Topic } from '../topics/topic.ts';
 import type { Attempt } from './attempt.ts';
 import { Copies } from './copies.ts';
 import { DirectReads } from './direct-reads.ts';
@@ -71,9 +73,16 @@ export interface MapTransaction<T, Input = T> {
     element: [ElementInput][ElementInput extends unknown ? 0 : never],
     options?: Omit<PutWithIdOptions, 'id'> & { readonly id?: string | undefined },
   ): void;
+  /** Sends a message to a topic if the transaction commits. Transactions that use the same keys keep their order there. */
+  publish<Value, ValueInput>(
+    topic: Topic<Value, ValueInput>,
+    value: [ValueInput][ValueInput extends unknown ? 0 : never],
+  ): void;
   /** Completes a delivery, as its `done` does. */
   done(delivery: Delivery<unknown>): void;
 }
+
+const TX_PUBLISH: Usage = { call: 'tx.publish', takes: [], advice: OF_TRANSACTION };
 
 /** By SharedMap. Its `closing` precedes that of the parts if another map shares them. */
 export const MAP_PARTS = new WeakMap<
@@ -88,7 +97,7 @@ interface Life {
   readonly answers: PutAnswers;
   readonly copies: Copies;
   readonly reads: DirectReads;
-  /** The least that its puts take in a request. */
+  /** The least that its puts and messages take in a request. */
   putBytes: number;
   isOver: boolean;
   completed?: Claim;
@@ -192,6 +201,17 @@ export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
     const answer = this.#life.answers.ask(part, batch.id.id);
     if (answer !== undefined) this.#put(part, { confirm: answer.confirm, ...batch });
     return answer?.isFree ?? false;
+  }
+
+  publish(topic: object, value: unknown, options?: object): void {
+    const part = this.#partOf(TOPIC_PARTS.get(topic), 'a Topic', topic);
+    this.#checkSource(part.source, part.path);
+    checkOptions(TX_PUBLISH, options);
+    this.#checkSize();
+    const message = part.messageOf(value);
+    this.#life.copies.stored(value);
+    this.#attempt.publish(message);
+    this.#life.putBytes += LEAST_OPERATION + message.data.length;
   }
 
   done(delivery: Delivery<unknown>): void {

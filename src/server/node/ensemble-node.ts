@@ -231,7 +231,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       taken,
       explainQuota: this.#budget.explain,
     };
-    this.#sessions = new Sessions(options, host, this.#watches, this.listenerFailed, (id, state) =>
+    const { readMessages } = this.#changes;
+    this.#sessions = new Sessions(options, { ...host, readMessages }, this.#watches, this.listenerFailed, (id, state) =>
       this.emit('session', id, state),
     );
     this.#abandoned = sessionRecord && new AbandonedSessions(sessionRecord, this.#sessions);

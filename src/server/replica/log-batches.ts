@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, formatZxid, zxidEquals } from '../../base/model/zxid.ts';
+import { compareZxid, counterOf, formatZxid, zxidEquals } from '../../base/model/zxid.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { JuteReader, JuteWriter } from '../../io/wire/jute.ts';
 import type { Storage } from '../../seams/storage.ts';
@@ -55,8 +55,9 @@ class BatchWriter {
     this.#last = after;
   }
 
-  /** Returns whether there is room for more. */
+  /** Returns whether there is room for more. A batch ends with its epoch, so a reader knows what precedes the next. */
   readonly add = ({ zxid, bytes }: LogEntry): boolean => {
+    if (counterOf(zxid) === 1 && this.#examinedBytes > 0) return false;
     this.#last = zxid;
     this.#examinedBytes += bytes.length;
     if (this.#filter.mayConcern(bytes)) {

@@ -12,13 +12,15 @@ import type { Clock, TimerHandle } from '../../../seams/clock.ts';
 import { isMarkerOf } from '../../../tree/budget/names.ts';
 import { retried } from '../retry.ts';
 import { childPath, remove, uniqueId } from '../znodes/own-znode.ts';
-import { createParent } from '../znodes/parents.ts';
+import { createParent, multiInContainers } from '../znodes/parents.ts';
 
 /** Where markers are created. */
 export interface MarkerLocation {
   readonly parent: string;
   /** The data of the parent, if it has to be created. */
   readonly data: DataInput;
+  /** Whether the parent and its ancestors are created as containers instead, which leave with the last marker. */
+  readonly isTransient?: boolean;
   readonly clock: Clock;
 }
 
@@ -26,7 +28,7 @@ export interface MarkerLocation {
 export interface Marker {
   readonly path: string;
   readonly pool: Pool;
-  /** The zxid that created it, or a later one if the reply was lost. */
+  /** The zxid that created it, or a later one if the reply was lost or has no Stat. */
   readonly czxid: Long;
   version: number;
   idleSince: number;
@@ -49,6 +51,7 @@ interface Waiter {
 /** The markers under one parent. */
 class Pool {
   readonly parent: string;
+  readonly isTransient: boolean;
   /** The bytes that each of its markers counts against the budget. */
   readonly weight: number;
   readonly free: Marker[] = [];
@@ -59,8 +62,9 @@ class Pool {
   /** Whether its recipe was closed, and has not been written since. */
   isReleased = false;
 
-  constructor(parent: string) {
+  constructor({ parent, isTransient = false }: MarkerLocation) {
     this.parent = parent;
+    this.isTransient = isTransient;
     this.weight = Math.max(MIN_WEIGHT, octetsFromText(parent).length + NAME_BYTES);
   }
 
@@ -143,7 +147,7 @@ export class Markers {
     const free = this.#takeFree(location.parent);
     if (free !== undefined) return free;
     return abortable<Marker>(signal, (resolve, reject) => {
-      const pool = this.#pools.getOrInsertComputed(location.parent, () => new Pool(location.parent));
+      const pool = this.#pools.getOrInsertComputed(location.parent, () => new Pool(location));
       const waiter: Waiter = { location, resolve, reject, isOver: false };
       pool.waiting.push(waiter);
       this.#review(pool);
@@ -231,6 +235,10 @@ export class Markers {
     const session = this.#session;
     for (let hasParent = true; pool.first !== undefined;) {
       try {
+        if (pool.isTransient) {
+          await multiInContainers(session, parent, [{ type: 'create', path, mode: 'ephemeral' }]);
+          return session.lastZxid;
+        }
         if (!hasParent) await createParent(session, parent, undefined, data);
         return (await retried(session, undefined, () => session.create(path, null, { mode: 'ephemeral' }))).stat.czxid;
       } catch (error) {
@@ -289,9 +297,10 @@ export class Markers {
     this.#needsSweep = false;
   }
 
-  /** A child would keep a container or a znode with a TTL from ever being deleted. */
+  /** A child would keep a container or a znode with a TTL from ever being deleted, unless it is the recipe's own. */
   async #keep(marker: Marker): Promise<void> {
     marker.isKept = true;
+    if (marker.pool.isTransient) return;
     const reading = internalsOf(this.#session).readMode?.(marker.pool.parent);
     const parent = await reading?.catch(() => undefined);
     if (parent?.mode !== 'persistent' && marker.isKept && this.#idle.has(marker)) this.#deleteIdle(marker);

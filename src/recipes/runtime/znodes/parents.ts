@@ -99,10 +99,7 @@ export async function inContainers<T>(
   const missing = [...expected];
   for (let isGuess = missing.length > 0; ; isGuess = false) {
     try {
-      // Not null, because kazoo's semaphore fails on a parent whose data is null.
-      return await write(
-        missing.map((path): MultiOperation => ({ type: 'create', path, data: path === parent ? '' : null, mode })),
-      );
+      return await write(createsOf(missing, parent, mode));
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
       const { code, outcome, path = '' } = error;
@@ -116,3 +113,19 @@ export async function inContainers<T>(
     }
   }
 }
+
+/** Applies operations below `parent`, with the containers that they need. It sends them again after a lost reply. */
+export async function multiInContainers(
+  session: Session,
+  parent: string,
+  operations: readonly MultiOperation[],
+  signal?: AbortSignal,
+): Promise<void> {
+  const write = (parents: readonly MultiOperation[]): Promise<unknown> =>
+    retried(session, signal, () => session.multi([...parents, ...operations], { signal }));
+  await inContainers(parent, write, await missingParents(session, parent));
+}
+
+/** The data of `parent` is not null, because kazoo's semaphore would fail on that. */
+export const createsOf = (missing: readonly string[], parent: string, mode: CreateMode): MultiOperation[] =>
+  missing.map((path) => ({ type: 'create', path, data: path === parent ? '' : null, mode }));

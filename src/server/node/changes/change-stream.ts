@@ -1,13 +1,13 @@
 import type Long from 'long';
-import type { ChangeSet, ZnodeChange } from '../../../api/changes.ts';
+import type { ZnodeChange } from '../../../api/changes.ts';
 import type { EnsembleNode } from '../../../api/node.ts';
 import { Op } from '../../../base/model/codes.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import type { Txn } from '../../../base/model/records.ts';
-import { compareZxid, copyOfZxid, formatZxid, ZXID_NONE, zxidEquals } from '../../../base/model/zxid.ts';
+import { compareZxid, counterOf, formatZxid, ZXID_NONE, zxidEquals } from '../../../base/model/zxid.ts';
 import { THRESHOLDS } from '../../../base/util/thresholds.ts';
 import { stoppedError } from '../../../client/session/calls.ts';
-import { changeOf, foundIn, writesOf } from '../../../client/session/znode-changes.ts';
+import { foundIn, writesOf } from '../../../client/session/znode-changes.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
 import { decodeTxn } from '../../../io/wire/txn.ts';
 import { isComplete } from '../../../tree/closed-paths.ts';
@@ -17,8 +17,9 @@ import { restorePoint } from '../../../tree/tree-diff.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
 import { type LogBatch, txnsIn } from '../../replica/log-batches.ts';
+import type { StreamFormat } from './formats.ts';
 import { LiveBuffer, type SelectedWrites, sizeOf } from './live-buffer.ts';
-import { formatPosition, type Position } from './position.ts';
+import type { Position } from './position.ts';
 
 /** The wait before a failed sync or read is repeated, in ms. */
 const RETRY_DELAY = 100;
@@ -35,30 +36,39 @@ export interface StreamHost {
 }
 
 /** What a stream does next: it delivers an element, waits, or continues. */
-type Step = ChangeSet | Promise<ChangeSet | undefined> | undefined;
+type Step<Element> = Element | Promise<Element | undefined> | undefined;
 
-interface StreamOptions {
+/** The streams that get the replica's events. `size` counts all of a node. */
+export interface StreamRegistry {
+  readonly size: number;
+  add(stream: ChangeStream<unknown>): void;
+  delete(stream: ChangeStream<unknown>): void;
+}
+
+interface StreamOptions<Element> {
+  readonly format: StreamFormat<Element>;
+  /** It is read only once the node serves. */
   readonly since: Position | null;
   readonly copyIfLost: boolean;
-  readonly signal: AbortSignal | undefined;
+  readonly signals: readonly (AbortSignal | undefined)[];
 }
 
 /**
  * A change stream. The consumer drives it: each element is produced on request, from the {@link LiveBuffer} if that
  * begins at the cursor, and from the log otherwise. So it holds at most one buffer and one batch.
  */
-export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>, Abortable {
+export class ChangeStream<Element> implements AsyncIterableIterator<Element, undefined>, Abortable {
   readonly #host: StreamHost;
-  readonly #registry: Set<ChangeStream>;
+  readonly #registry: StreamRegistry;
   readonly #path: string;
-  readonly #options: StreamOptions;
+  readonly #options: StreamOptions<Element>;
   readonly #filter: PathFilter;
   readonly #live: LiveBuffer;
   readonly #elements = this.#run();
   /** Everything up to this zxid has been delivered or skipped. */
   #cursor: Long = ZXID_NONE;
   /** The rest of a batch from the log. */
-  #replay: Iterator<ChangeSet | undefined, void> | null = null;
+  #replay: Iterator<Element | undefined, void> | null = null;
   /** The work since the event loop last had a turn, in bytes. */
   #work = 0;
   #hasDiverged = false;
@@ -67,7 +77,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
   wake: () => void = () => {};
 
   /** The stream is in `registry` from the first `next` to its end. */
-  constructor(host: StreamHost, registry: Set<ChangeStream>, path: string, options: StreamOptions) {
+  constructor(host: StreamHost, registry: StreamRegistry, path: string, options: StreamOptions<Element>) {
     this.#host = host;
     this.#registry = registry;
     this.#path = path;
@@ -83,12 +93,12 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
 
   // ---- the consumer ----
 
-  next(): Promise<IteratorResult<ChangeSet, undefined>> {
+  next(): Promise<IteratorResult<Element, undefined>> {
     return this.#elements.next();
   }
 
   /** Also ends a `next` that is waiting. */
-  return(): Promise<IteratorResult<ChangeSet, undefined>> {
+  return(): Promise<IteratorResult<Element, undefined>> {
     this.aborted();
     return this.#elements.return(undefined);
   }
@@ -109,6 +119,13 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     if (this.#live.add(txn, closed)) this.wake();
   }
 
+  /** No transaction that the stream has not been given concerns it, up to `zxid`. */
+  skipTo(zxid: Long): void {
+    const isAtBuffer = zxidEquals(this.#cursor, this.#live.from);
+    this.#live.skipTo(zxid);
+    if (isAtBuffer) this.#cursor = this.#live.from;
+  }
+
   resume(): void {
     const { lastZxid } = this.#host.replica.tree;
     if (!zxidEquals(this.#live.to, lastZxid)) this.#live.restart(lastZxid);
@@ -125,13 +142,13 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     return this.#isClosed || this.#host.ended() !== null;
   }
 
-  async *#run(): AsyncGenerator<ChangeSet, undefined> {
-    const { signal, since } = this.#options;
-    if (signal?.aborted) return;
-    listenToAbort(signal, this);
+  async *#run(): AsyncGenerator<Element, undefined> {
+    const { signals, since, format } = this.#options;
+    if (signals.some((signal) => signal?.aborted)) return;
+    for (const signal of signals) listenToAbort(signal, this);
     this.#registry.add(this);
     try {
-      for (let step: Step = this.#begin(since); !this.#isOver;) {
+      for (let step: Step<Element> = this.#begin(since); !this.#isOver;) {
         try {
           const element = step instanceof Promise ? await step : step;
           if (element !== undefined && !this.#isOver) yield element;
@@ -141,14 +158,14 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
         }
       }
       const cause = this.#host.ended()?.cause;
-      if (cause && !this.#isClosed) throw stoppedError('not-done', cause, this.#path);
+      if (cause && !this.#isClosed) throw stoppedError('not-done', cause, format.path);
     } finally {
       this.#registry.delete(this);
-      unlistenToAbort(signal, this);
+      for (const signal of signals) unlistenToAbort(signal, this);
     }
   }
 
-  #step(): Step {
+  #step(): Step<Element> {
     if (this.#hasDiverged) throw this.#lost("this server's history had diverged from the ensemble's");
     if (this.#work > THRESHOLDS.changeTurnBytes) return this.#turn();
     const replayed = this.#replay?.next();
@@ -161,7 +178,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
   }
 
   /** Starts again with a copy, if the error and the options allow that. */
-  #recover(error: unknown): Step {
+  #recover(error: unknown): Step<Element> {
     if (!this.#options.copyIfLost || !(error instanceof ZabError) || error.code !== 'EXPIRED_HISTORY') throw error;
     const { logger, id } = this.#host.options;
     logger('info', `a change stream continues with a copy: ${error.message}`, { server: id });
@@ -169,7 +186,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     return this.#begin(null);
   }
 
-  *#elementsIn(batch: LogBatch): Generator<ChangeSet | undefined, void> {
+  *#elementsIn(batch: LogBatch): Generator<Element | undefined, void> {
     for (const bytes of txnsIn(batch)) {
       const selection = this.#select(decodeTxn(bytes));
       this.#cursor = selection.header.zxid;
@@ -177,31 +194,29 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
       yield selection.writes.length === 0 ? undefined : this.#elementOf(selection);
     }
     this.#cursor = batch.last;
-    if (batch.skipped >= THRESHOLDS.changeProgressTxns) yield this.#element(batch.last, false, []);
+    if (batch.skipped >= THRESHOLDS.changeProgressTxns) yield this.#options.format.state?.(batch.last, false, []);
   }
 
   #select({ header, body }: Txn): SelectedWrites {
-    if (body.type !== Op.closeSession) return { header, writes: writesOf(body, [], this.#filter) };
+    const { zxid } = header;
+    // The first transaction of an epoch begins a batch.
+    const previous = counterOf(zxid) > 1 ? zxid.sub(1) : this.#cursor;
+    if (body.type !== Op.closeSession || this.#options.format.state === undefined)
+      return { header, previous, writes: writesOf(body, [], this.#filter) };
     if (isComplete(body.paths, this.#host.options.maxRequestBytes))
-      return { header, writes: writesOf(body, body.paths, this.#filter) };
-    throw this.#lost(`the log does not list all ephemeral znodes that ${formatZxid(header.zxid)} deleted`);
+      return { header, previous, writes: writesOf(body, body.paths, this.#filter) };
+    throw this.#lost(`the log does not list all ephemeral znodes that ${formatZxid(zxid)} deleted`);
   }
 
-  #elementOf(selection: SelectedWrites): ChangeSet {
-    const { header, writes } = selection;
+  #elementOf(selection: SelectedWrites): Element {
     this.#work += sizeOf(selection);
-    const changes = writes.map((write) => changeOf(header, write));
-    return this.#element(header.zxid, false, changes);
-  }
-
-  #element(zxid: Long, isCopy: boolean, changes: readonly ZnodeChange[]): ChangeSet {
-    return { zxid: copyOfZxid(zxid), position: formatPosition(zxid, this.#host.node.ensembleId), isCopy, changes };
+    return this.#options.format.transaction(selection);
   }
 
   // ---- the start ----
 
   /** Sets the cursor and starts the live buffer. Without `since`, it resolves with a copy. */
-  async #begin(since: Position | null): Promise<ChangeSet | undefined> {
+  async #begin(since: Position | null): Promise<Element | undefined> {
     const { node, replica } = this.#host;
     const isAhead = (): boolean => since !== null && compareZxid(since.zxid, replica.tree.lastZxid) > 0;
     // Sync once if `since` is ahead of this replica, because the position can come from another member.
@@ -231,7 +246,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     return isSynced === true;
   }
 
-  async #copy(): Promise<ChangeSet | undefined> {
+  async #copy(): Promise<Element | undefined> {
     const snapshot = new ExactSnapshot(this.#host.replica.tree, this.#path);
     const changes: ZnodeChange[] = [];
     try {
@@ -244,7 +259,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     } finally {
       snapshot.close();
     }
-    return this.#element(snapshot.zxid, true, changes);
+    return this.#options.format.state?.(snapshot.zxid, true, changes);
   }
 
   // ---- the log ----
@@ -281,15 +296,10 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
   }
 
   #lost(reason: string, cause?: Error): ZabError {
-    const what = `the changes of ${this.#path} after ${formatZxid(this.#cursor)} are not available, because ${reason}`;
-    const advice = this.#options.copyIfLost ? '' : '. Start again with a copy: omit since, or set copyIfLost';
-    return new ZabError(
-      'EXPIRED_HISTORY',
-      `EXPIRED_HISTORY: ${what}${advice}`,
-      'not-done',
-      this.#path,
-      cause && { cause },
-    );
+    const { path, noun, advice } = this.#options.format;
+    const what = `the ${noun} of ${path} after ${formatZxid(this.#cursor)} are not available, because ${reason}`;
+    const message = `EXPIRED_HISTORY: ${what}${this.#options.copyIfLost ? '' : `. ${advice}`}`;
+    return new ZabError('EXPIRED_HISTORY', message, 'not-done', path, cause && { cause });
   }
 
   // ---- waits ----

@@ -1,23 +1,38 @@
+import type Long from 'long';
 import type { ChangeSet, ChangesOptions } from '../../../api/changes.ts';
 import { Op } from '../../../base/model/codes.ts';
+import { TOPIC_MESSAGE } from '../../../base/model/recipe-names.ts';
 import type { Txn, TxnHeader } from '../../../base/model/records.ts';
+import { ZXID_NONE } from '../../../base/model/zxid.ts';
+import { SteadyMap } from '../../../base/util/steady-map.ts';
 import { show } from '../../../base/validation/values.ts';
 import { badArgument, checkedPath } from '../../../client/session/arguments.ts';
 import { checkOptions } from '../../../client/session/call-options.ts';
+import { stoppedError } from '../../../client/session/calls.ts';
+import type { ReadMessages } from '../../../client/session/topic-messages.ts';
 import { USAGES } from '../../../client/session/usages.ts';
 import { listedIn } from '../../../tree/closed-paths.ts';
-import { outer } from '../../../tree/paths.ts';
-import { ChangeStream, type StreamHost } from './change-stream.ts';
-import { checkedPosition } from './position.ts';
+import { inner, outer } from '../../../tree/paths.ts';
+import { ChangeStream, type StreamHost, type StreamRegistry } from './change-stream.ts';
+import { changeSets, topicMessages } from './formats.ts';
+import { checkedMessagePosition, checkedPosition } from './position.ts';
 
-/** With another name for `since`, a consumer would get a copy at each start and never notice. */
 const NONE: readonly string[] = [];
 
-/** The change streams of a node, and the events of the replica that they need. */
+type Streams = Set<ChangeStream<unknown>>;
+
+/** The change streams and the subscriptions of a node, and the events of the replica that they need. */
 export class ChangeStreams {
   readonly #host: StreamHost;
-  /** The streams that are being read. */
-  readonly #streams = new Set<ChangeStream>();
+  /** The streams that are being read, and the change streams among them. */
+  readonly #all: Streams = new Set();
+  readonly #ofSubtrees: Streams = new Set();
+  /** The subscriptions by the path of their messages. They get no other transactions, so their number costs nothing. */
+  readonly #ofTopics = new SteadyMap<string, Streams>();
+  /** The last transaction of which the streams were told, or would have been. */
+  #last: Long = ZXID_NONE;
+  /** Where a subscription begins that was made before the node first served. Undefined afterwards. */
+  #first: { zxid: Long; ensembleId: undefined } | undefined = { zxid: ZXID_NONE, ensembleId: undefined };
   /** The ephemeral znodes of the session that is being closed. */
   #ephemerals = NONE;
 
@@ -26,32 +41,74 @@ export class ChangeStreams {
   }
 
   get size(): number {
-    return this.#streams.size;
+    return this.#all.size;
   }
 
   open(path: string, options: ChangesOptions | undefined): AsyncIterableIterator<ChangeSet> {
     const root = outer(checkedPath(path));
+    // With another name for `since`, a consumer would get a copy at each start and never notice.
     checkOptions(USAGES.changes, options, path);
     const { since = null, copyIfLost = null } = options ?? {};
     if (copyIfLost !== null && typeof copyIfLost !== 'boolean')
       throw badArgument(`copyIfLost must be true or false, not ${show(copyIfLost)}`, path);
-    return new ChangeStream(this.#host, this.#streams, root, {
+    return new ChangeStream(this.#host, this.#registry(), root, {
+      format: changeSets(this.#host.node, root),
       since: since === null ? null : checkedPosition(since, path),
       copyIfLost: copyIfLost === true,
-      signal: options?.signal || undefined,
+      signals: [options?.signal || undefined],
     });
   }
 
+  readonly readMessages: ReadMessages = (query) => {
+    const { node, replica, ended } = this.#host;
+    const { topic, since: given, signals } = query;
+    const end = ended();
+    if (end !== null) throw stoppedError('not-done', end.cause, topic);
+    const now = this.#first ?? { zxid: replica.tree.lastZxid, ensembleId: node.ensembleId };
+    const since = given === undefined ? now : checkedMessagePosition(given, topic);
+    const [path, format] = [inner(topic) + TOPIC_MESSAGE, topicMessages(node, query, since)];
+    return new ChangeStream(this.#host, this.#registry(path), path, { format, since, copyIfLost: false, signals });
+  };
+
+  /** `path` is that of a topic's messages. */
+  #registry(path?: string): StreamRegistry {
+    const all = this.#all;
+    const group = (): Streams =>
+      path === undefined ? this.#ofSubtrees : this.#ofTopics.getOrInsertComputed(path, () => new Set());
+    return {
+      get size(): number {
+        return all.size;
+      },
+      add: (stream) => void (all.add(stream) && group().add(stream)),
+      delete: (stream) => {
+        if (all.delete(stream) && group().delete(stream) && group().size === 0) this.#ofTopics.delete(path ?? '');
+      },
+    };
+  }
+
   applying({ type, clientId }: TxnHeader): void {
-    if (this.#streams.size > 0 && type === Op.closeSession)
+    if (this.#ofSubtrees.size > 0 && type === Op.closeSession)
       this.#ephemerals = this.#host.replica.tree.getEphemerals(clientId);
   }
 
   /** A replica that catches up can skip transactions or replace its tree, so streams read that part from the log. */
   applied(txn: Txn): void {
-    if (this.#streams.size === 0 || !this.#host.node.serving) return;
+    if (this.#all.size === 0 || !this.#host.node.serving) return;
     const closed = txn.body.type === Op.closeSession ? this.#closed(txn.body.paths) : NONE;
-    for (const stream of this.#streams) stream.applied(txn, closed);
+    for (const stream of this.#ofSubtrees) stream.applied(txn, closed);
+    if (this.#ofTopics.size > 0) this.#publish(txn);
+    this.#last = txn.header.zxid;
+  }
+
+  #publish(txn: Txn): void {
+    let paths: Set<string> | undefined;
+    for (const part of txn.body.type === Op.multi ? txn.body.txns : [txn.body])
+      if ('data' in part && part.path.endsWith(TOPIC_MESSAGE)) (paths ??= new Set()).add(part.path);
+    for (const path of paths ?? NONE)
+      for (const stream of this.#ofTopics.get(path) ?? []) {
+        stream.skipTo(this.#last);
+        stream.applied(txn, NONE);
+      }
   }
 
   /** The deleted znodes, in the order in which the tree deletes them. */
@@ -63,16 +120,22 @@ export class ChangeStreams {
 
   /** The replica has resumed serving. */
   resume(): void {
-    for (const stream of this.#streams) stream.resume();
+    for (const stream of this.#all) {
+      stream.skipTo(this.#last);
+      stream.resume();
+    }
+    this.#last = this.#host.replica.tree.lastZxid;
+    if (this.#first !== undefined) this.#first.zxid = this.#last;
+    this.#first = undefined;
   }
 
   /** The ensemble does not have transactions that this replica has applied, and might use their zxids again. */
   diverged(): void {
-    for (const stream of this.#streams) stream.diverged();
+    for (const stream of this.#all) stream.diverged();
   }
 
   /** The node has stopped. */
   end(): void {
-    for (const stream of this.#streams) stream.wake();
+    for (const stream of this.#all) stream.wake();
   }
 }

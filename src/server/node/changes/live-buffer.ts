@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { Txn, TxnHeader } from '../../../base/model/records.ts';
-import { ZXID_NONE } from '../../../base/model/zxid.ts';
+import { compareZxid, ZXID_NONE } from '../../../base/model/zxid.ts';
 import { Fifo } from '../../../base/util/fifo.ts';
 import { THRESHOLDS } from '../../../base/util/thresholds.ts';
 import { type Write, writesOf } from '../../../client/session/znode-changes.ts';
@@ -12,6 +12,8 @@ const OVERHEAD = 200;
 /** The part of a transaction that a stream delivers. */
 export interface SelectedWrites {
   readonly header: TxnHeader;
+  /** The zxid of the transaction before it. */
+  readonly previous: Long;
   readonly writes: readonly Write[];
 }
 
@@ -48,13 +50,20 @@ export class LiveBuffer {
     this.#bytes = 0;
   }
 
+  /** Passes over the transactions up to `zxid`, none of which concerns the subtree. */
+  skipTo(zxid: Long): void {
+    if (compareZxid(zxid, this.to) <= 0) return;
+    this.to = zxid;
+    if (this.#selections.length === 0) this.from = zxid;
+  }
+
   /** Examines the transaction after `to`. Returns whether there is something new to take. */
   add({ header, body }: Txn, closed: readonly string[]): boolean {
     const writes = writesOf(body, closed, this.#filter);
     const isSelected = writes.length > 0 || ++this.#skipped >= THRESHOLDS.changeProgressTxns;
     if (isSelected) {
       if (this.#bytes > THRESHOLDS.changeBufferBytes || !this.#fits(this.#bytes)) this.restart(this.to);
-      const selection = { header, writes };
+      const selection = { header, previous: this.to, writes };
       this.#selections.push(selection);
       this.#bytes += sizeOf(selection);
       this.#skipped = 0;

@@ -7,6 +7,8 @@ import { badArgument } from '../../../client/session/arguments.ts';
 export interface Position {
   readonly zxid: Long;
   readonly ensembleId: string | undefined;
+  /** How many messages of a topic in the next transaction precede it. */
+  readonly messages?: number;
 }
 
 export const formatPosition = (zxid: Long, ensembleId: string | undefined): string =>
@@ -16,7 +18,12 @@ export const formatPosition = (zxid: Long, ensembleId: string | undefined): stri
 export function checkedPosition(since: LongInput, path: string): Position {
   const [, text, ensembleId] = (typeof since === 'string' && /^(.*)@([\da-f]{16})$/.exec(since)) || [];
   const zxid = longOf(text ?? since);
-  if (zxid === undefined)
-    throw badArgument(`since must be the position of an earlier change or a zxid, not ${show(since)}`, path);
+  if (zxid === undefined) throw badArgument(`since must be an earlier position or a zxid, not ${show(since)}`, path);
   return { zxid, ensembleId };
+}
+
+/** Like {@link checkedPosition}, for a topic. */
+export function checkedMessagePosition(since: LongInput, path: string): Position {
+  const [, text, count = 0] = (typeof since === 'string' && /^(0x.*)\.(\d{1,9})$/.exec(since)) || [];
+  return { ...checkedPosition(text ?? since, path), messages: Number(count) };
 }

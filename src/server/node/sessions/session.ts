@@ -28,6 +28,7 @@ import type { Drain } from '../../../client/session/drain.ts';
 import type { ListenerErrors } from '../../../client/session/listeners.ts';
 import { checkSize, readOperations, sizeBound } from '../../../client/session/operations.ts';
 import { sessionPassword } from '../../../client/session/session-id.ts';
+import type { ReadMessages } from '../../../client/session/topic-messages.ts';
 import { USAGES } from '../../../client/session/usages.ts';
 import { WatchOwner } from '../../../client/session/watch-owner.ts';
 import type { Watches } from '../../../client/session/watches.ts';
@@ -73,6 +74,7 @@ export interface SessionHost {
   readonly account: MemoryAccount;
   readonly drain: Drain;
   readonly explainQuota: HolderHost['explainQuota'];
+  readonly readMessages: ReadMessages;
   /** Rejects a call that `control` has not accepted. */
   refuse(path: string, signal: AbortSignal | undefined): Promise<never>;
   /** Null until the node has stopped. */
@@ -145,6 +147,8 @@ export class LocalSession extends BaseSession {
       hasZnode: (path) => host.control.tree.has(path),
       peek: (path) =>
         host.access.permits(path, Perms.READ, this.#auth) === false ? undefined : host.control.tree.getData(path),
+      readMessages: (query) =>
+        host.readMessages({ ...query, mayRead: (acl) => host.access.permitsBy(acl, Perms.READ, this.#auth) }),
       logger,
     });
     this.#host = host;

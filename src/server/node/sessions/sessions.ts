@@ -89,6 +89,7 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly account: MemoryAccount;
   readonly drain = new Drain();
   readonly explainQuota: SessionHost['explainQuota'];
+  readonly readMessages: SessionHost['readMessages'];
   stopped: { readonly cause: Error | null } | null = null;
   readonly #options: ResolvedOptions;
   readonly #host: HolderHost;
@@ -106,7 +107,7 @@ export class Sessions implements SessionHost, SessionHolder {
   /** `listenerFailed` takes the errors of listeners that no session handles. */
   constructor(
     options: ResolvedOptions,
-    host: HolderHost,
+    host: HolderHost & Pick<SessionHost, 'readMessages'>,
     watches: Watches,
     listenerFailed: ListenerErrors,
     onState: (sessionId: Long, state: SessionState) => void,
@@ -123,6 +124,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.access = host.access;
     this.authentication = host.authentication;
     this.explainQuota = host.explainQuota;
+    this.readMessages = host.readMessages;
     this.audit = host.audit;
     this.outstanding = new OutstandingCalls(options);
     this.account = options.account;

@@ -12,6 +12,7 @@ import * as queues from '../rules/queues.ts';
 import * as sessions from '../rules/sessions.ts';
 import * as shares from '../rules/shares.ts';
 import * as space from '../rules/space.ts';
+import * as topics from '../rules/topics.ts';
 import * as transactions from '../rules/transactions.ts';
 import * as values from '../rules/values.ts';
 
@@ -36,6 +37,7 @@ const rooms = {
   sessions,
   shares,
   space,
+  topics,
   transactions,
   values,
 };

@@ -58,6 +58,11 @@ const CALLS: Record<string, (options: object) => unknown> = {
   'tx.set': (options) => map.transaction((tx) => tx.set('a', 'b', options)),
   'tx.delete': (options) => map.transaction((tx) => tx.delete('a', options)),
   'tx.put': (options) => map.transaction((tx) => tx.put(queue, 'a', options)),
+  Topic: (options) => new recipes.Topic(session, '/topic', { codec, ...options }),
+  'topic.publish': (options) => new recipes.Topic(session, '/topic', { codec }).publish('a', options),
+  'topic.subscribe': (options) => new recipes.Topic(session, '/topic', { codec }).subscribe(options),
+  'tx.publish': (options) =>
+    map.transaction((tx) => tx.publish(new recipes.Topic(session, '/topic', { codec }), 'a', options)),
   Schedule: (options) => new Schedule(session, '/job', { every: 1000, ...options }),
   'schedule.run': (options) => new Schedule(session, '/job', { every: 1000 }).run(() => {}, { ...aborted, ...options }),
   Partitioner: (options) => new recipes.Partitioner(session, '/parts', ['a'], options),

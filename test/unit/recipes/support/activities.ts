@@ -103,6 +103,8 @@ export const ACTIVITIES: Readonly<Record<string, Activity>> = {
     await latch.wait({ signal });
   },
   Counter: ({ source, path, clock, signal }) => new recipes.Counter(source, path, { clock }).add(1, { signal }),
+  Topic: ({ source, path, clock, signal, label }) =>
+    new recipes.Topic(source, path, { codec: recipes.text, clock }).publish(label, { signal }),
   IdAllocator: ({ source, path, clock, signal }) => new recipes.IdAllocator(source, path, { clock }).next({ signal }),
   SharedValue: async ({ source, path, clock, signal, label }) => {
     const value = new recipes.SharedValue(source, path, { codec: recipes.text, initial: '', clock });

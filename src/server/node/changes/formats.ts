@@ -1,0 +1,70 @@
+import type Long from 'long';
+import type { ChangeSet, ZnodeChange } from '../../../api/changes.ts';
+import { ZabError } from '../../../base/model/errors.ts';
+import { copyOfZxid, zxidEquals } from '../../../base/model/zxid.ts';
+import type { Octets } from '../../../base/util/bytes.ts';
+import type { MessageQuery, RawMessage } from '../../../client/session/topic-messages.ts';
+import { changeOf } from '../../../client/session/znode-changes.ts';
+import type { SelectedWrites } from './live-buffer.ts';
+import { formatPosition, type Position } from './position.ts';
+
+/** What a stream makes of the transactions that it selects. */
+export interface StreamFormat<Element> {
+  /** The path that its errors name, and what they call its elements. */
+  readonly path: string;
+  readonly noun: string;
+  /** What a consumer can do after a loss of history. */
+  readonly advice: string;
+  transaction(selection: SelectedWrites): Element;
+  /** A copy of the subtree, or a later position. A format without it ignores ephemeral znodes too. */
+  state?(zxid: Long, isCopy: boolean, changes: readonly ZnodeChange[]): Element;
+}
+
+interface Identified {
+  readonly ensembleId: string | undefined;
+}
+
+export function changeSets(node: Identified, path: string): StreamFormat<ChangeSet> {
+  const state = (zxid: Long, isCopy: boolean, changes: readonly ZnodeChange[]): ChangeSet => ({
+    zxid: copyOfZxid(zxid),
+    position: formatPosition(zxid, node.ensembleId),
+    isCopy,
+    changes,
+  });
+  const transaction = ({ header, writes }: SelectedWrites): ChangeSet => {
+    const changes = writes.map((write) => changeOf(header, write));
+    return state(header.zxid, false, changes);
+  };
+  return {
+    path,
+    noun: 'changes',
+    advice: 'Start again with a copy: omit since, or set copyIfLost',
+    transaction,
+    state,
+  };
+}
+
+/**
+ * The last message of a transaction has the position of that transaction. A log can be read only after one of its
+ * entries, so the others have the position of the transaction before, and then a dot and their number.
+ */
+export function topicMessages(
+  node: Identified,
+  { topic, mayRead }: MessageQuery,
+  since: Position,
+): StreamFormat<readonly RawMessage[]> {
+  const transaction = ({ header, previous, writes }: SelectedWrites): RawMessage[] => {
+    if (mayRead !== undefined && writes.some((write) => 'acl' in write && !mayRead(write.acl)))
+      throw new ZabError('NO_AUTH', `NO_AUTH ${topic}: the session may not read a message`, 'not-done', topic);
+    const all = writes.filter((write) => 'data' in write);
+    const [before, end] = [previous, header.zxid].map((zxid) => formatPosition(zxid, node.ensembleId));
+    return all
+      .map(({ data }, i) => ({
+        data: data ?? ('' as Octets),
+        position: i === all.length - 1 ? end : `${before}.${i + 1}`,
+      }))
+      .slice(zxidEquals(previous, since.zxid) ? since.messages : 0);
+  };
+  const advice = 'Subscribe again without since, and then read the state that they concern';
+  return { path: topic, noun: 'messages', advice, transaction };
+}
