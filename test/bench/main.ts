@@ -24,6 +24,7 @@ import { scale } from './scale.ts';
 import { silent } from './silent.ts';
 import { single } from './single.ts';
 import { testEnsemble } from './test-ensemble.ts';
+import { topic } from './topic.ts';
 import { trips } from './trips.ts';
 import { versus } from './versus.ts';
 import { width } from './width/row.ts';
@@ -35,6 +36,7 @@ const ROWS: readonly Row[] = [
   trips,
   everyday,
   ordered,
+  topic,
   writes,
   single,
   versus,

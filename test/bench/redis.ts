@@ -12,6 +12,7 @@ export class RedisServers {
   private constructor(
     /** That of the primary. */
     readonly port: number,
+    readonly replicaPort: number,
     readonly processes: readonly RunningChild[],
   ) {}
 
@@ -33,7 +34,7 @@ export class RedisServers {
       if (port !== ports[0]) args.push('--replicaof', '127.0.0.1', `${primary}`);
       return new RunningChild('redis-server', args, { stdio: 'ignore' });
     };
-    return new RedisServers(ports[0], await Promise.all(ports.map(start)));
+    return new RedisServers(ports[0], ports[1], await Promise.all(ports.map(start)));
   }
 
   async close(): Promise<void> {

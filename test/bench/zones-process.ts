@@ -1,7 +1,7 @@
-import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FleetOptions } from 'zab-ensemble';
 import { answerCalls } from '../../examples/support/processes.ts';
+import { divert } from './divert.ts';
 import { spread } from './stats.ts';
 
 /* An application of the row `zones`: an instance of a fleet, or a client of Redis or etcd. */
@@ -25,17 +25,6 @@ const untilStarted =
     job = Promise.withResolvers();
     return Promise.all([job.promise.then(reached), put()]);
   };
-
-/** The instances learn each other's ports by themselves, so their connections are diverted as they are made. */
-function divert(routes: ReadonlyMap<number, number>): void {
-  Socket.prototype.connect = new Proxy(Socket.prototype.connect, {
-    apply(connect, socket, args) {
-      const [options] = args.flat();
-      options.port = routes.get(Number(options.port)) ?? options.port;
-      return Reflect.apply(connect, socket, args);
-    },
-  });
-}
 
 async function useFleet({ options, routes }: { options: FleetOptions; routes: [number, number][] }): Promise<void> {
   divert(new Map(routes));

@@ -5,7 +5,18 @@ import { OPERATIONS } from './operations.ts';
 import { QUEUES } from './queues.ts';
 import { RECIPES } from './recipes.ts';
 import { REPETITION } from './repetition.ts';
+import { TOPICS } from './topics.ts';
 import { WATCHES } from './watches.ts';
 import { ZNODES } from './znodes.ts';
 
-export const CASES: readonly Case[] = [ZNODES, WATCHES, MAPS, QUEUES, LOCKS, RECIPES, REPETITION, OPERATIONS].flat();
+export const CASES: readonly Case[] = [
+  ZNODES,
+  WATCHES,
+  MAPS,
+  QUEUES,
+  LOCKS,
+  TOPICS,
+  RECIPES,
+  REPETITION,
+  OPERATIONS,
+].flat();
