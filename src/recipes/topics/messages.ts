@@ -36,9 +36,12 @@ export const checkPlace = (
   signal: AbortSignal,
 ): Promise<void> | undefined => checkOutsideMaps(source, session, path, signal, { name: 'a topic', home: '/topics' });
 
-/** The carrier gets each message as its data, and is deleted in the same transaction. So only the log has them. */
+/**
+ * The carrier gets each message as its data, and is deleted in the same transaction. So only the log has them. The
+ * write of the parent leaves the zxid of the last message in the tree.
+ */
 export function publication(messages: readonly Message[]): MultiOperation[] {
-  const path = messages[0].topic.carrier;
+  const { carrier: path, parent } = messages[0].topic;
   const writes = messages.map(({ data }, i): MultiOperation => ({ type: i === 0 ? 'create' : 'setData', path, data }));
-  return [...writes, { type: 'delete', path }];
+  return [...writes, { type: 'delete', path }, { type: 'setData', path: parent, data: null }];
 }

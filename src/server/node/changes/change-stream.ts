@@ -277,6 +277,7 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
       throw this.#lost(`the state was replaced by a restore at ${formatZxid(restored)}`);
     if (compareZxid(this.#cursor, upTo) > 0)
       throw this.#lost(`the history of this ensemble ends at ${formatZxid(upTo)}`);
+    if (this.#options.format.isQuietAfter?.(this.#cursor, replica.tree)) return void (this.#cursor = upTo);
     let response: [error: Error | null, batch?: LogBatch] | undefined;
     const maxBytes = this.#host.options.account.limit('changes') / this.#parts;
     replica.readBatch({ path: this.#path, after: this.#cursor, upTo, maxBytes }, (...given) => {

@@ -1,10 +1,13 @@
 import type Long from 'long';
 import type { ChangeSet, ZnodeChange } from '../../../api/changes.ts';
 import { ZabError } from '../../../base/model/errors.ts';
-import { copyOfZxid, zxidEquals } from '../../../base/model/zxid.ts';
+import { TOPIC_INTERNALS } from '../../../base/model/recipe-names.ts';
+import { compareZxid, copyOfZxid, zxidEquals } from '../../../base/model/zxid.ts';
 import type { Octets } from '../../../base/util/bytes.ts';
 import type { MessageQuery, RawMessage } from '../../../client/session/topic-messages.ts';
 import { changeOf } from '../../../client/session/znode-changes.ts';
+import { inner } from '../../../tree/paths.ts';
+import type { ZnodeTree } from '../../../tree/tree.ts';
 import type { SelectedWrites } from './live-buffer.ts';
 import { formatPosition, type Position } from './position.ts';
 
@@ -16,6 +19,8 @@ export interface StreamFormat<Element> {
   /** What a consumer can do after a loss of history. */
   readonly advice: string;
   transaction(selection: SelectedWrites): Element;
+  /** Whether the tree shows that no transaction after `zxid` concerns the stream. */
+  isQuietAfter?(zxid: Long, tree: ZnodeTree): boolean;
   /** A copy of the subtree, or a later position. A format without it ignores ephemeral znodes too. */
   state?(zxid: Long, isCopy: boolean, changes: readonly ZnodeChange[]): Element;
 }
@@ -66,5 +71,9 @@ export function topicMessages(
       .slice(zxidEquals(previous, since.zxid) ? since.messages : 0);
   };
   const advice = 'Subscribe again without since, and then read the state that they concern';
-  return { path: topic, noun: 'messages', advice, transaction };
+  const isQuietAfter = (zxid: Long, tree: ZnodeTree): boolean => {
+    const last = tree.exists(`${inner(topic)}/${TOPIC_INTERNALS}`)?.mzxid;
+    return last !== undefined && compareZxid(last, zxid) <= 0;
+  };
+  return { path: topic, noun: 'messages', advice, transaction, isQuietAfter };
 }

@@ -99,6 +99,23 @@ describe.each([
   });
 });
 
+test('a new instance resumes after the last message without a log, and reports the loss of any other', async () => {
+  const { sim, run, topicOf, take, send } = await start({ fleet: true, ensemble: { commitLogCount: 1 } });
+  const messages = topicOf().subscribe();
+  await send(topicOf(), 'a', 'b');
+  await send(topicOf(), 'c', 'd');
+  const positions = (await take(messages, 4)).map(({ position }) => position);
+  await run(sim.node(sim.leader!).session.set('/unrelated', ''));
+  const { id } = sim.addServer();
+  await sim.settled();
+  const newcomer = sim.node(id);
+  const [last, ...earlier] = positions.reverse().map((since) => topicOf(newcomer.session).subscribe({ since }));
+  for (const lost of earlier) await expect(take(lost, 1)).rejects.toMatchObject({ code: 'EXPIRED_HISTORY' });
+  const next = last.next();
+  await send(topicOf(), 'e');
+  expect((await run(next)).value.value).toBe('e');
+});
+
 test('a subscription that is made before the node serves begins when it does', async () => {
   const { sim, run, node, other, topicOf, values, send } = await start();
   await send(topicOf(), 'before');
