@@ -21,6 +21,7 @@ import { Contents, type ContentsListener, type MapChange } from './contents.ts';
 import type { MapParts } from './draft.ts';
 import { closedError } from './errors.ts';
 import { readable } from './immutable.ts';
+import { KeyWaits } from './key-waits.ts';
 import { MapLayout } from './layout.ts';
 import { type MapCall, MapPlanner, type MapWrite } from './planner.ts';
 import { Sweeper } from './sweeper.ts';
@@ -53,6 +54,7 @@ export class MapCopy<T = unknown, Input = never> {
   readonly mirror: MirrorView;
   readonly parts: MapParts<T, Input>;
   readonly writer: Writer<MapCall>;
+  readonly waits: KeyWaits<T>;
   /** The maps that have had a listener. The copy refers to no other, so that a forgotten one costs nothing. */
   readonly audience = new Set<Audience<T>>();
   /** The maps that are open or being opened. */
@@ -88,6 +90,7 @@ export class MapCopy<T = unknown, Input = never> {
     this.terms = terms;
     this.mirror = mirror;
     this.parts = parts;
+    this.waits = new KeyWaits(mirror, contents);
     this.writer = new Writer<MapCall>((own) => new MapPlanner(own, parts, clock));
     const submit = (write: MapWrite): Promise<unknown> => {
       closing.throwIfAborted();
@@ -169,23 +172,26 @@ export class MapCopy<T = unknown, Input = never> {
     if (mirror instanceof CopiedMirror) mirror.delaysGrants = true;
     await this.sync(signal);
     mirror.on('unreadable', ({ path: at = '', message }) => {
-      if (layout.entryAt(at) === undefined)
-        warn(source(), `outdated ${path}`, `${path}: the map is incomplete or outdated: ${message}`);
+      if (layout.entryAt(at) !== undefined) return;
+      warn(source(), `outdated ${path}`, `${path}: the map is incomplete or outdated: ${message}`);
+      this.waits.wakeAll();
     });
     contents.listener = this.#listener();
     mirror.on('current', (isCurrent) => {
       contents.apply();
       sweeper.plan();
+      this.waits.wakeAll();
       this.#tell((map) => map.emit('current', isCurrent));
     });
     await until(signal, sweeper.start());
   }
 
   #listener(): ContentsListener<T> {
-    const { audience, parts, terms } = this;
+    const { audience, parts, terms, waits } = this;
     return {
-      wantsChanges: () => audience.size > 0,
+      wantsChanges: () => audience.size > 0 || !waits.isEmpty,
       changed: (key, value, previous) => {
+        waits.wake(key);
         // Each map gets its own copy of binary data.
         for (const map of audience)
           if (map.listenerCount('change') > 0)
@@ -196,6 +202,7 @@ export class MapCopy<T = unknown, Input = never> {
             });
       },
       unreadable: (error, key) => {
+        waits.wake(key);
         if (!this.#tell((map) => map.emit('unreadable', error, key)))
           warnOfUnheard(parts.source(), terms.path, 'unreadable', `the map cannot read the key ${show(key)}`, error);
       },

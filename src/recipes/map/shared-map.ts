@@ -266,6 +266,33 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return withWaitOptions(this.#subject, options, ({ signal }) => this.#copy.sync(signal));
   }
 
+  /**
+   * Resolves to the value of a key as soon as `accept` returns true for it. `accept` gets `undefined` while the key is
+   * missing or has expired. It is first called when the map shows every write that any client completed before this
+   * call, and then after changes of the key, but can miss a value that is replaced at once. Rejects if `accept` throws,
+   * if the entry is {@link unreadable}, and if the map is closed or can never be current again.
+   */
+  when<Accepted extends T | undefined>(
+    key: string,
+    accept: (value: T | undefined) => value is Accepted,
+    options?: WaitOptions,
+  ): Promise<Accepted>;
+  /** With a condition that is no type guard. */
+  when(
+    key: string,
+    accept: (value: T | undefined) => boolean | Promise<boolean>,
+    options?: WaitOptions,
+  ): Promise<T | undefined>;
+  async when(key: string, accept: (value: T | undefined) => unknown, options?: WaitOptions): Promise<T | undefined> {
+    checkKey(key, this.path);
+    this.#checkFunction(accept);
+    const subject = { ...this.#subject, path: this.#parts.layout.entryOf(key) };
+    return withWaitOptions(subject, options, async ({ signal }) => {
+      await this.#copy.sync(signal);
+      return this.#copy.waits.when(key, accept, signal);
+    });
+  }
+
   /** The contents, for a read of all keys. Throws BAD_ARGUMENTS in the function of an update or a transaction. */
   #all(call: string): Contents<T> {
     running.reads?.checkReadOfAll(this.#parts, call);

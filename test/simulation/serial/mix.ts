@@ -1,6 +1,6 @@
 import type { Chance } from '../../../src/testing/time/chance.ts';
 
-const MAP = ['set', 'delete', 'update', 'trySet', 'expire', 'renewLate', 'peek', 'transaction'] as const;
+const MAP = ['set', 'delete', 'update', 'trySet', 'expire', 'renewLate', 'peek', 'when', 'transaction'] as const;
 const COUNT = [
   'increment',
   'updateCount',
@@ -101,6 +101,7 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
     pause: 60,
   },
   logins: { actions: ['set', 'trySet', 'update', 'peek'], traits: { ttl: 1, lasting: 0.7 }, keys: 3 },
+  waits: { actions: ['set', 'delete', 'when', 'when'], maps: 1, keys: 2, lag: 'receiving', pause: 40 },
   timeouts: { actions: ['updateValue', 'add', 'transaction'], traits: { timeout: 0.5 }, maps: 1, keys: 1 },
   'late replies': {
     actions: ['updateValue', 'updateValue', 'update', 'transaction'],

@@ -12,6 +12,15 @@ export const mutants: readonly RecipeMutant<never>[] = [
     seeds: 150,
   },
   {
+    name: 'serial: a wait for a value needs no sync',
+    why: 'the condition can hold for a value that was replaced before the call',
+    plan: 'recipes',
+    file: 'src/recipes/map/shared-map.ts',
+    find: 'await this.#copy.sync(signal);',
+    replace: '',
+    seeds: 20,
+  },
+  {
     name: 'serial: the next element of a key overtakes a retry',
     why: 'a postponed element is still the first of its key',
     plan: 'recipes',

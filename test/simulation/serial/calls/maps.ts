@@ -89,3 +89,20 @@ export function peek(caller: Caller, index = caller.chance.below(caller.maps.len
     return Array.from({ length: caller.stage.mix.keys }, (_, key) => read(key));
   });
 }
+
+/** Waits briefly until a key exists, is missing, or has another value than this map shows at the call. */
+export function when(caller: Caller): Promise<Call> {
+  const [{ map, key, on }, timeout] = [drawKey(caller), caller.chance.between(10, 300)];
+  const before = map.get(key);
+  const accept = caller.chance.pick<(value: string | undefined) => boolean>([
+    (value) => value !== undefined,
+    (value) => value === undefined,
+    (value) => value !== before,
+  ]);
+  const wait = async (): Promise<Step[]> => {
+    const value = await map.when(key, accept, { timeout });
+    if (!accept(value)) throw new Error(`the condition does not hold for ${value}`);
+    return [{ op: 'peek', on, value: seen(value) }];
+  };
+  return caller.call('map.when', wait, ['OPERATION_TIMEOUT']);
+}
