@@ -13,6 +13,7 @@ import {
   Semaphore,
   SharedMap,
   SharedValue,
+  Topic,
   text,
 } from 'zab-ensemble/recipes';
 
@@ -144,6 +145,25 @@ const valueCalls: Record<string, Prepare> = {
       new Barrier(session, `/barriers/${now()}`).set(),
 };
 
+const topicIn = (session: Session): Topic<string> => new Topic(session, '/topic', { codec: text });
+
+const topicCalls: Record<string, Prepare> = {
+  'topic.publish':
+    ({ session }) =>
+    () =>
+      topicIn(session).publish('x'),
+  'tx.publish': async ({ session, source }) => {
+    const [map, topic] = [await SharedMap.open(source, '/map', { codec: int }), topicIn(session)];
+    return () => map.transaction((tx) => void [tx.set('to', (tx.get('to') ?? 0) + 1), tx.publish(topic, 'x')]);
+  },
+  // A session of `connect` cannot subscribe, so it publishes.
+  'a message, from its publish elsewhere': ({ session, source, other, now }) => {
+    const [from, to] = source === session ? [session, other] : [other, session];
+    const messages = topicIn(to).subscribe();
+    return async () => ({ to: (await Promise.all([messages.next().then(now), topicIn(from).publish('x')]))[0] });
+  },
+};
+
 const lockCalls: Record<string, Prepare> = {
   'a free lock, until held': untilHeld((session, path) => new Lock(session, path)),
   'a free lock, run':
@@ -196,4 +216,10 @@ const queueCalls: Record<string, Prepare> = {
   'the same after done()': betweenJobs(4, 'key', (job) => job.done()),
 };
 
-export const CALLS: Readonly<Record<string, Prepare>> = { ...sessionCalls, ...valueCalls, ...lockCalls, ...queueCalls };
+export const CALLS: Readonly<Record<string, Prepare>> = {
+  ...sessionCalls,
+  ...valueCalls,
+  ...topicCalls,
+  ...lockCalls,
+  ...queueCalls,
+};

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from 'zab-ensemble';
-import { Counter, int, Lock, Queue, SharedMap } from 'zab-ensemble/recipes';
+import { Counter, int, Lock, Queue, SharedMap, Topic } from 'zab-ensemble/recipes';
 import { some } from '../../support/thorough.ts';
 import type { Member } from './members.ts';
 import { MixedEnsemble } from './mixed.ts';
@@ -52,6 +52,13 @@ test.for(some([{ servers: 'ooa', leader: 'ours' }], [{ servers: 'aao', leader: '
     }
     for (const map of maps) expect(map.ttlOf('hits')).toBeLessThanOrEqual(600_000);
 
+    const topics = sessions.map((session) => new Topic(session, '/topics/sent', { codec: int }));
+    const publish = async (i: number): Promise<void> => {
+      await maps[i].transaction((tx) => void [tx.set(`sent ${i}`, i), tx.publish(topics[i], i)]);
+      await Promise.all([1, 2, 3].map((n) => topics[i].publish(n)));
+    };
+    await Promise.all([0, 1, 2].map(publish));
+
     const jobs = Array.from({ length: 200 }, (_, i) => i);
     const queues = sessions.map((session) => new Queue(session, '/jobs', { codec: int }));
     await Promise.all(jobs.map((job) => queues[0].put(job)));
@@ -75,6 +82,7 @@ test.for(some([{ servers: 'ooa', leader: 'ours' }], [{ servers: 'aao', leader: '
     await ensemble.equalTrees();
     const [apache] = apaches;
     expect([hasLogged(apache, ' sections '), hasLogged(apache, ' refused ')]).toEqual([true, leader === 'ours']);
+    expect(hasLogged(apache, '/topics/sent/.topic/message')).toBe(true);
     expect(hasLogged(apache, ' counted ')).toBe(leader === 'ours');
     expect(await apache.fourLetter('mntr')).toMatch(/^zk_digest_mismatches_count\t0$/m);
     // The restart replays the log.

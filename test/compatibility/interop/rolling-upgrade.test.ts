@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../../src/index.ts';
 import { IDENTITY_FILE } from '../../../src/io/storage/layout.ts';
-import { Counter, int, SharedMap } from '../../../src/recipes/index.ts';
+import { Counter, int, SharedMap, Topic, text } from '../../../src/recipes/index.ts';
 import { VERSION } from '../../../src/server/client-port/version.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { networkNamespace } from '../../support/namespace.ts';
@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 
 /**
- * Clients that create znodes and count without a pause. Any error but a lost connection fails the test, so their sessions must
+ * Clients that create znodes, count and publish without a pause. Any error but a lost connection fails the test, so their sessions must
  * last.
  */
 class Writers {
@@ -49,9 +49,11 @@ class Writers {
 
   async #write(session: Session, prefix: string): Promise<void> {
     const [map, counter] = [await SharedMap.open(session, '/hits', { codec: int }), new Counter(session, '/counter')];
+    const topic = new Topic(session, '/topic', { codec: text });
     for (let n = 0; !this.#isStopped; n++) {
       const adding = [map.increment('key', 1, { ttl: 3_600_000, keepTtl: true }), counter.add()];
-      for (const [i, sum] of (await Promise.all(adding)).entries()) this.sums[i].push(sum);
+      const [sums] = await Promise.all([Promise.all(adding), topic.publish(`${prefix}${n}`)]);
+      for (const [i, sum] of sums.entries()) this.sums[i].push(sum);
       try {
         await session.ready();
         this.acknowledged.push((await session.create(`${prefix}${n}`, 'data')).path);
@@ -76,6 +78,23 @@ class Writers {
   }
 }
 
+/** Resolves to the number of messages until the node stops, or loses its history. Each writer's must be consecutive. */
+async function countMessages(node: EnsembleNode): Promise<number> {
+  const last = new Map<string, number>();
+  let count = 0;
+  try {
+    for await (const { value } of new Topic(node.session, '/topic', { codec: text }).subscribe()) {
+      const [writer, n] = value.split('-');
+      expect(Number(n)).toBe((last.get(writer) ?? Number(n) - 1) + 1);
+      last.set(writer, Number(n));
+      count++;
+    }
+  } catch (error) {
+    if (!(error instanceof ZabError && error.code === 'EXPIRED_HISTORY')) throw error;
+  }
+  return count;
+}
+
 // A member that returns is beyond the leader's log, and gets a snapshot.
 const SHORT_LOG = { snapCount: 20, commitLogCount: 1 };
 
@@ -89,6 +108,7 @@ test.for(
   const [servers, ports] = [await loopbackServers(3), await freePorts(3)];
   const dataDirOf = (id: number): string => join(folder, order, String(id));
   const nodes: EnsembleNode[] = [];
+  const subscriptions: Promise<number>[] = [];
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
   const start = (version: Version, id: number): Promise<void> => {
     nodes[id - 1] = version({
@@ -100,6 +120,7 @@ test.for(
       clientHost: '127.0.0.1',
       clientPort: ports[id - 1],
     });
+    if (version === current) subscriptions.push(countMessages(nodes[id - 1]));
     return nodes[id - 1].start();
   };
   await Promise.all(servers.map(({ id }) => start(released, id)));
@@ -133,6 +154,7 @@ test.for(
   expect(writers.acknowledged.filter((path) => !(path in trees[0]))).toEqual([]);
   expect(trees).toEqual([trees[0], trees[0], trees[0]]);
   await Promise.all(nodes.map((node) => node.stop()));
+  for (const count of await Promise.all(subscriptions)) expect(count).toBeGreaterThan(50);
   for (const { id } of servers)
     identities.add(readFileSync(join(dataDirOf(id), 'version-2', IDENTITY_FILE), 'utf8').split('\n')[0]);
   expect([...identities]).toEqual([expect.stringMatching(/^[\da-f]{16}$/)]);
