@@ -148,7 +148,7 @@ export const THRESHOLDS = {
   changeBufferBytes: 4 << 20,
   /** A stream reads this much from the log at a time. */
   changeBatchBytes: 1 << 20,
-  /** After this much it lets the event loop run: some hundred small transactions. */
+  /** After this much work the streams of a node let the event loop run: some hundred small transactions. */
   changeTurnBytes: 128 * 1024,
   /** After this many transactions in other subtrees it reports its position. */
   changeProgressTxns: 1000,

@@ -20,4 +20,4 @@ export interface MessageQuery {
 }
 
 /** Streams the messages of a topic from the replica of this process, one transaction at a time. Throws BAD_ARGUMENTS. */
-export type ReadMessages = (query: MessageQuery) => AsyncIterableIterator<readonly RawMessage[], undefined>;
+export type ReadMessages = (query: MessageQuery) => AsyncIterableIterator<Iterator<RawMessage, void>, undefined>;

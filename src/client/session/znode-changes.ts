@@ -19,7 +19,7 @@ import { outer } from '../../tree/paths.ts';
 export type Write = CreateTxn | DeleteTxn | SetDataTxn | SetAclTxn;
 
 /** The writes of a transaction to the selected znodes. `closed` are the ephemeral znodes that a closeSession deletes. */
-export function writesOf(body: TxnBody, closed: readonly string[], filter: PathFilter): Write[] {
+export function writesOf(body: TxnBody, closed: readonly string[], filter: Pick<PathFilter, 'has'>): Write[] {
   const isSelected = (part: TxnBody): part is Write =>
     'path' in part && part.type !== Op.check && filter.has(part.path);
   if (body.type === Op.closeSession)

@@ -20,9 +20,8 @@ export class Subscription<T> implements AsyncIterableIterator<TopicMessage<T>, u
   readonly #query: MessageQuery;
   readonly #stream: ReturnType<ReadMessages>;
   readonly #decode: (data: Octets) => T;
-  /** The messages of the current transaction, and how many of them were taken. */
-  #messages: readonly RawMessage[] = [];
-  #taken = 0;
+  /** The rest of the current transaction. */
+  #messages: Iterator<RawMessage, void> | undefined;
   #reading: Promise<void> | undefined;
   #isDone = false;
 
@@ -33,9 +32,10 @@ export class Subscription<T> implements AsyncIterableIterator<TopicMessage<T>, u
   }
 
   async next(): Promise<Next<T>> {
-    while (!this.#isDone && this.#taken === this.#messages.length) await (this.#reading ??= this.#read());
-    if (this.#isDone || this.#query.signals.some(isAborted)) return this.return();
-    const { data, position } = this.#messages[this.#taken++];
+    let raw = this.#messages?.next().value;
+    for (; !raw && !this.#isDone; raw = this.#messages?.next().value) await (this.#reading ??= this.#read());
+    if (!raw || this.#isDone || this.#query.signals.some(isAborted)) return this.return();
+    const { data, position } = raw;
     try {
       return { done: false, value: { value: this.#decode(data), position } };
     } catch (cause) {
@@ -48,7 +48,7 @@ export class Subscription<T> implements AsyncIterableIterator<TopicMessage<T>, u
   /** Also ends a `next` that is waiting. */
   async return(): Promise<Next<T>> {
     this.#isDone = true;
-    this.#messages = [];
+    this.#messages = undefined;
     await this.#stream.return!();
     return DONE;
   }
@@ -58,7 +58,6 @@ export class Subscription<T> implements AsyncIterableIterator<TopicMessage<T>, u
   }
 
   async #read(): Promise<void> {
-    [this.#messages, this.#taken] = [[], 0];
     try {
       const { done, value } = await this.#stream.next();
       if (done) this.#isDone = true;

@@ -4,7 +4,7 @@ import type { EnsembleNode } from '../../../api/node.ts';
 import { Op } from '../../../base/model/codes.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import type { Txn } from '../../../base/model/records.ts';
-import { compareZxid, counterOf, formatZxid, ZXID_NONE, zxidEquals } from '../../../base/model/zxid.ts';
+import { compareZxid, formatZxid, ZXID_NONE, zxidEquals } from '../../../base/model/zxid.ts';
 import { THRESHOLDS } from '../../../base/util/thresholds.ts';
 import { stoppedError } from '../../../client/session/calls.ts';
 import { foundIn, writesOf } from '../../../client/session/znode-changes.ts';
@@ -18,13 +18,19 @@ import type { ResolvedOptions } from '../../options/resolve.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
 import { type LogBatch, txnsIn } from '../../replica/log-batches.ts';
 import type { StreamFormat } from './formats.ts';
-import { LiveBuffer, type SelectedWrites, sizeOf } from './live-buffer.ts';
+import { LiveBuffer, type SelectedWrites, selectionOf } from './live-buffer.ts';
+import type { StreamPacer } from './pacer.ts';
 import type { Position } from './position.ts';
+import type { SharedTxns } from './shared-txns.ts';
 
 /** The wait before a failed sync or read is repeated, in ms. */
 const RETRY_DELAY = 100;
 /** The work of examining a transaction or a znode, besides its data, in bytes. */
 const ITEM_WORK = 400;
+/** The work of reading a batch, which is unknown beforehand. */
+const READ_WORK = 16 * 1024;
+/** What a buffer takes for a transaction that it shares with others, in bytes. */
+const SLOT_BYTES = 16;
 
 /** The parts of a node that its streams use. */
 export interface StreamHost {
@@ -38,9 +44,12 @@ export interface StreamHost {
 /** What a stream does next: it delivers an element, waits, or continues. */
 type Step<Element> = Element | Promise<Element | undefined> | undefined;
 
-/** The streams that get the replica's events. `size` counts all of a node. */
+/** The streams of a node that get the replica's events. */
 export interface StreamRegistry {
-  readonly size: number;
+  readonly pacer: StreamPacer;
+  readonly shared: SharedTxns | undefined;
+  /** The number of all streams, and that of their distinct buffers. */
+  count(): { readonly streams: number; readonly buffers: number };
   add(stream: ChangeStream<unknown>): void;
   delete(stream: ChangeStream<unknown>): void;
 }
@@ -68,9 +77,7 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
   /** Everything up to this zxid has been delivered or skipped. */
   #cursor: Long = ZXID_NONE;
   /** The rest of a batch from the log. */
-  #replay: Iterator<Element | undefined, void> | null = null;
-  /** The work since the event loop last had a turn, in bytes. */
-  #work = 0;
+  #replay: Iterator<Step<Element>, void> | null = null;
   #hasDiverged = false;
   #isClosed = false;
   /** Ends the current wait. */
@@ -83,12 +90,11 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
     this.#path = path;
     this.#options = options;
     this.#filter = new PathFilter(path, true);
-    this.#live = new LiveBuffer(this.#filter, (bytes) => host.options.account.fits('changes', bytes * this.#parts));
-  }
-
-  /** The buffer and the batch of each stream get equal parts of one share. */
-  get #parts(): number {
-    return 2 * Math.max(1, this.#registry.size);
+    this.#live = new LiveBuffer(this.#filter, (bytes, count) => {
+      // The buffers get equal parts of one half of the share, and the batches of the other.
+      const { streams, buffers } = registry.count();
+      return host.options.account.fits('changes', 2 * (bytes * buffers + count * SLOT_BYTES * streams));
+    });
   }
 
   // ---- the consumer ----
@@ -117,6 +123,13 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
 
   applied(txn: Txn, closed: readonly string[]): void {
     if (this.#live.add(txn, closed)) this.wake();
+  }
+
+  /** Replaces `applied` for a stream that gets only the transactions which concern it. */
+  selected(selection: SelectedWrites): void {
+    this.skipTo(selection.previous);
+    this.#live.push(selection);
+    this.wake();
   }
 
   /** No transaction that the stream has not been given concerns it, up to `zxid`. */
@@ -167,7 +180,6 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
 
   #step(): Step<Element> {
     if (this.#hasDiverged) throw this.#lost("this server's history had diverged from the ensemble's");
-    if (this.#work > THRESHOLDS.changeTurnBytes) return this.#turn();
     const replayed = this.#replay?.next();
     if (replayed?.done === false) return replayed.value;
     this.#replay = null;
@@ -186,31 +198,27 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
     return this.#begin(null);
   }
 
-  *#elementsIn(batch: LogBatch): Generator<Element | undefined, void> {
-    for (const bytes of txnsIn(batch)) {
-      const selection = this.#select(decodeTxn(bytes));
-      this.#cursor = selection.header.zxid;
-      if (selection.writes.length === 0) this.#work += ITEM_WORK + bytes.length;
-      yield selection.writes.length === 0 ? undefined : this.#elementOf(selection);
+  *#elementsIn(txns: Iterable<Txn>, last: Long, skipped: number): Generator<Step<Element>, void> {
+    for (const txn of txns) {
+      const selection = this.#select(txn);
+      this.#cursor = txn.header.zxid;
+      yield selection.writes.length > 0 ? this.#elementOf(selection) : this.#registry.pacer.admit(workOf(txn));
     }
-    this.#cursor = batch.last;
-    if (batch.skipped >= THRESHOLDS.changeProgressTxns) yield this.#options.format.state?.(batch.last, false, []);
+    this.#cursor = last;
+    if (skipped >= THRESHOLDS.changeProgressTxns) yield this.#options.format.state?.(last, false, []);
   }
 
   #select({ header, body }: Txn): SelectedWrites {
-    const { zxid } = header;
-    // The first transaction of an epoch begins a batch.
-    const previous = counterOf(zxid) > 1 ? zxid.sub(1) : this.#cursor;
     if (body.type !== Op.closeSession || this.#options.format.state === undefined)
-      return { header, previous, writes: writesOf(body, [], this.#filter) };
+      return selectionOf(header, this.#cursor, writesOf(body, [], this.#filter));
     if (isComplete(body.paths, this.#host.options.maxRequestBytes))
-      return { header, previous, writes: writesOf(body, body.paths, this.#filter) };
-    throw this.#lost(`the log does not list all ephemeral znodes that ${formatZxid(zxid)} deleted`);
+      return selectionOf(header, this.#cursor, writesOf(body, body.paths, this.#filter));
+    throw this.#lost(`the log does not list all ephemeral znodes that ${formatZxid(header.zxid)} deleted`);
   }
 
-  #elementOf(selection: SelectedWrites): Element {
-    this.#work += sizeOf(selection);
-    return this.#options.format.transaction(selection);
+  #elementOf(selection: SelectedWrites): Step<Element> {
+    const element = (): Element => this.#options.format.transaction(selection);
+    return this.#registry.pacer.admit(selection.bytes)?.then(element) ?? element();
   }
 
   // ---- the start ----
@@ -252,8 +260,8 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
     try {
       for (let [record] = snapshot.next(); record !== undefined; [record] = snapshot.next()) {
         if (this.#filter.has(record.path)) changes.push(foundIn(record));
-        this.#work += ITEM_WORK + (record.data?.length ?? 0);
-        if (this.#work > THRESHOLDS.changeTurnBytes) await this.#turn();
+        const turn = this.#registry.pacer.admit(ITEM_WORK + (record.data?.length ?? 0));
+        if (turn !== undefined) await turn;
         if (this.#isOver) return;
       }
     } finally {
@@ -270,6 +278,7 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
    */
   async #read(upTo: Long, hasFailed = false): Promise<undefined> {
     const { node, replica } = this.#host;
+    await this.#registry.pacer.admit(READ_WORK);
     if (this.#isOver) return;
     if (!node.serving) return this.#wait();
     const restored = restorePoint(replica.tree.table);
@@ -279,7 +288,7 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
       throw this.#lost(`the history of this ensemble ends at ${formatZxid(upTo)}`);
     if (this.#options.format.isQuietAfter?.(this.#cursor, replica.tree)) return void (this.#cursor = upTo);
     let response: [error: Error | null, batch?: LogBatch] | undefined;
-    const maxBytes = this.#host.options.account.limit('changes') / this.#parts;
+    const maxBytes = this.#host.options.account.limit('changes') / (2 * Math.max(1, this.#registry.count().streams));
     replica.readBatch({ path: this.#path, after: this.#cursor, upTo, maxBytes }, (...given) => {
       response = given;
       this.wake();
@@ -287,7 +296,10 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
     while (response === undefined && !this.#isOver) await this.#wait();
     const [error = null, batch] = response ?? [];
     if (batch !== undefined) {
-      this.#replay = this.#elementsIn(batch);
+      // A stream that shares its transactions does not keep the bytes of its batch.
+      const { shared } = this.#registry;
+      const txns = shared ? Array.from(txnsIn(batch), shared.decode) : txnsIn(batch).map(decodeTxn);
+      this.#replay = this.#elementsIn(txns, batch.last, batch.skipped);
       return;
     }
     const isFinal = error !== null && !isShortage(error);
@@ -321,13 +333,9 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
     while (!isDue && !this.#isOver) await this.#wait();
     clock.clearTimer(timer);
   }
-
-  /** A consumer that awaits only this stream would otherwise block the event loop until it has caught up. */
-  #turn(): Promise<undefined> {
-    this.#work = 0;
-    return new Promise((resolve) => this.#host.options.clock.defer(() => resolve(undefined)));
-  }
 }
+
+const workOf = ({ body }: Txn): number => ITEM_WORK * (body.type === Op.multi ? body.txns.length : 1);
 
 /** Whether a read has failed for lack of file descriptors. */
 const isShortage = (error: Error): boolean => ['EMFILE', 'ENFILE'].includes((error as ZabError).code);

@@ -11,25 +11,34 @@ import { checkOptions } from '../../../client/session/call-options.ts';
 import { stoppedError } from '../../../client/session/calls.ts';
 import type { ReadMessages } from '../../../client/session/topic-messages.ts';
 import { USAGES } from '../../../client/session/usages.ts';
+import { writesOf } from '../../../client/session/znode-changes.ts';
 import { listedIn } from '../../../tree/closed-paths.ts';
 import { inner, outer } from '../../../tree/paths.ts';
 import { ChangeStream, type StreamHost, type StreamRegistry } from './change-stream.ts';
 import { changeSets, topicMessages } from './formats.ts';
+import { selectionOf } from './live-buffer.ts';
+import { StreamPacer } from './pacer.ts';
 import { checkedMessagePosition, checkedPosition } from './position.ts';
+import { SharedTxns } from './shared-txns.ts';
 
 const NONE: readonly string[] = [];
+
+/** Selects the znodes that carry messages. */
+const CARRIERS = { has: (path: string): boolean => path.endsWith(TOPIC_MESSAGE) };
 
 type Streams = Set<ChangeStream<unknown>>;
 
 /** The change streams and the subscriptions of a node, and the events of the replica that they need. */
 export class ChangeStreams {
   readonly #host: StreamHost;
+  readonly #pacer: StreamPacer;
+  readonly #shared = new SharedTxns();
   /** The streams that are being read, and the change streams among them. */
   readonly #all: Streams = new Set();
   readonly #ofSubtrees: Streams = new Set();
   /** The subscriptions by the path of their messages. They get no other transactions, so their number costs nothing. */
   readonly #ofTopics = new SteadyMap<string, Streams>();
-  /** The last transaction of which the streams were told, or would have been. */
+  /** The last transaction that the replica has applied while serving, or before it resumed. */
   #last: Long = ZXID_NONE;
   /** Where a subscription begins that was made before the node first served. Undefined afterwards. */
   #first: { zxid: Long; ensembleId: undefined } | undefined = { zxid: ZXID_NONE, ensembleId: undefined };
@@ -38,6 +47,7 @@ export class ChangeStreams {
 
   constructor(host: StreamHost) {
     this.#host = host;
+    this.#pacer = new StreamPacer(host.options.clock);
   }
 
   get size(): number {
@@ -72,16 +82,20 @@ export class ChangeStreams {
 
   /** `path` is that of a topic's messages. */
   #registry(path?: string): StreamRegistry {
-    const all = this.#all;
     const group = (): Streams =>
       path === undefined ? this.#ofSubtrees : this.#ofTopics.getOrInsertComputed(path, () => new Set());
     return {
-      get size(): number {
-        return all.size;
+      pacer: this.#pacer,
+      shared: path === undefined ? undefined : this.#shared,
+      count: () => ({ streams: this.#all.size, buffers: this.#ofSubtrees.size + this.#ofTopics.size }),
+      add: (stream) => {
+        this.#all.add(stream);
+        group().add(stream);
       },
-      add: (stream) => void (all.add(stream) && group().add(stream)),
       delete: (stream) => {
-        if (all.delete(stream) && group().delete(stream) && group().size === 0) this.#ofTopics.delete(path ?? '');
+        if (!this.#all.delete(stream)) return;
+        group().delete(stream);
+        if (path !== undefined && group().size === 0) this.#ofTopics.delete(path);
       },
     };
   }
@@ -93,22 +107,20 @@ export class ChangeStreams {
 
   /** A replica that catches up can skip transactions or replace its tree, so streams read that part from the log. */
   applied(txn: Txn): void {
-    if (this.#all.size === 0 || !this.#host.node.serving) return;
-    const closed = txn.body.type === Op.closeSession ? this.#closed(txn.body.paths) : NONE;
+    if (!this.#host.node.serving) return;
+    const closed = txn.body.type === Op.closeSession && this.#ofSubtrees.size > 0 ? this.#closed(txn.body.paths) : NONE;
     for (const stream of this.#ofSubtrees) stream.applied(txn, closed);
     if (this.#ofTopics.size > 0) this.#publish(txn);
     this.#last = txn.header.zxid;
   }
 
-  #publish(txn: Txn): void {
-    let paths: Set<string> | undefined;
-    for (const part of txn.body.type === Op.multi ? txn.body.txns : [txn.body])
-      if ('data' in part && part.path.endsWith(TOPIC_MESSAGE)) (paths ??= new Set()).add(part.path);
-    for (const path of paths ?? NONE)
-      for (const stream of this.#ofTopics.get(path) ?? []) {
-        stream.skipTo(this.#last);
-        stream.applied(txn, NONE);
-      }
+  #publish({ header, body }: Txn): void {
+    const all = writesOf(body, NONE, CARRIERS);
+    if (all.length === 0) return;
+    for (const [path, writes] of Map.groupBy(all, (write) => write.path)) {
+      const selection = selectionOf(header, this.#last, writes);
+      for (const stream of this.#ofTopics.get(path) ?? []) stream.selected(selection);
+    }
   }
 
   /** The deleted znodes, in the order in which the tree deletes them. */

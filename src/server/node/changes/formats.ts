@@ -57,18 +57,23 @@ export function topicMessages(
   node: Identified,
   { topic, mayRead }: MessageQuery,
   since: Position,
-): StreamFormat<readonly RawMessage[]> {
-  const transaction = ({ header, previous, writes }: SelectedWrites): RawMessage[] => {
-    if (mayRead !== undefined && writes.some((write) => 'acl' in write && !mayRead(write.acl)))
-      throw new ZabError('NO_AUTH', `NO_AUTH ${topic}: the session may not read a message`, 'not-done', topic);
-    const all = writes.filter((write) => 'data' in write);
-    const [before, end] = [previous, header.zxid].map((zxid) => formatPosition(zxid, node.ensembleId));
-    return all
-      .map(({ data }, i) => ({
-        data: data ?? ('' as Octets),
-        position: i === all.length - 1 ? end : `${before}.${i + 1}`,
-      }))
-      .slice(zxidEquals(previous, since.zxid) ? since.messages : 0);
+): StreamFormat<Iterator<RawMessage, void>> {
+  const at = (zxid: Long): string => formatPosition(zxid, node.ensembleId);
+  function* messagesIn({ header, previous, writes }: SelectedWrites): Generator<RawMessage, void> {
+    const last = writes.findLast((write) => 'data' in write);
+    let before: string | undefined;
+    const skipped = zxidEquals(previous, since.zxid) ? (since.messages ?? 0) : 0;
+    let count = 0;
+    for (const write of writes) {
+      if (!('data' in write) || ++count <= skipped) continue;
+      const position = write === last ? at(header.zxid) : `${(before ??= at(previous))}.${count}`;
+      yield { data: write.data ?? ('' as Octets), position };
+    }
+  }
+  const transaction = (selection: SelectedWrites): Iterator<RawMessage, void> => {
+    if (mayRead === undefined || selection.writes.every((write) => !('acl' in write) || mayRead(write.acl)))
+      return messagesIn(selection);
+    throw new ZabError('NO_AUTH', `NO_AUTH ${topic}: the session may not read a message`, 'not-done', topic);
   };
   const advice = 'Subscribe again without since, and then read the state that they concern';
   const isQuietAfter = (zxid: Long, tree: ZnodeTree): boolean => {

@@ -9,8 +9,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a subscriber that resumes gets some messages again',
     rule,
     file: 'src/server/node/changes/formats.ts',
-    find: '? since.messages : 0',
-    replace: '? 0 : 0',
+    find: '++count <= skipped',
+    replace: '++count <= 0',
     seeds: 10,
   },
   {

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CREATOR_ALL_ACL } from 'zab-ensemble';
 import { bytes, decimal, json, keepSession, Lock, Queue, SharedMap, Topic, text } from 'zab-ensemble/recipes';
 import { createSimulation, type SimulationOptions } from 'zab-ensemble/testing';
@@ -141,6 +141,29 @@ test('concurrent calls share transactions and keep their order, and a slow subsc
   await send(topic, ...numbered(2000));
   expect(multis()).toBeLessThan(6);
   expect(await values(messages, 2000)).toEqual(numbered(2000));
+});
+
+test('a burst for many subscribers comes from one buffer, and leaves the event loop its turns', async () => {
+  const { sim, run, node, topicOf, send } = await start();
+  const readBatch = vi.spyOn(sim.replicaOf(node.id)!, 'readBatch');
+  let [delivered, longest] = [0, 0];
+  const subscribers = numbered(300).map(async () => {
+    let count = 0;
+    for await (const _ of topicOf().subscribe()) if (++delivered && ++count === 1000) break;
+  });
+  const { clock } = sim.machine(node.id);
+  const { defer } = clock;
+  let before = 0;
+  vi.spyOn(clock, 'defer').mockImplementation((fn) =>
+    defer(() => {
+      [longest, before] = [Math.max(longest, delivered - before), delivered];
+      fn();
+    }),
+  );
+  await send(topicOf(), ...numbered(1000));
+  await run(Promise.all(subscribers));
+  expect(Math.max(longest, delivered - before)).toBeLessThan(3000);
+  expect(readBatch).not.toHaveBeenCalled();
 });
 
 test('concurrent calls of next get one message each, and each subscriber has its own copy', async () => {
