@@ -68,6 +68,8 @@ export interface SessionInternals {
   readonly isResumed?: boolean;
   /** A recursive watch with a {@link Feed}. Only a node has it. */
   readonly follow?: (path: string, listener: Watcher, feed: Feed | undefined) => () => void;
+  /** The address at which the other instances find this one, as `host:port`. Only the node of a fleet has it. */
+  address?: () => string;
   /** Whether its node was stopped. A leader then still answers the calls in flight, but no watch reports them. */
   readonly isStopped?: () => boolean;
   /** The process that has it, as `host:pid`. Undefined with a custom clock, so that a simulation is reproducible. */

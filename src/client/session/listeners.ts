@@ -84,6 +84,13 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
     if (!isHandled) this.#unhandled(error, listener);
   };
 
+  /**
+   * Called before a listener is added, for an emitter that does work only for listeners.
+   *
+   * @internal
+   */
+  protected listening?(): void;
+
   override on<Event extends Name<Events>>(event: Event, fn: Listener<Events, Event>, context?: unknown): this {
     return super.on(event, this.#guard(event, fn), context);
   }
@@ -125,6 +132,7 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
   #guard<Event extends Name<Events>>(event: Event, fn: Listener<Events, Event>): Listener<Events, Event> {
     // The emitter throws its own error for this.
     if (typeof fn !== 'function') return fn;
+    this.listening?.();
     const listener = fn as (...args: unknown[]) => unknown;
     const guards = this.#guards.getOrInsertComputed(event, () => new WeakMap());
     const known = guards.get(listener);

@@ -1,5 +1,6 @@
 import { asError } from '../../base/util/exceptions.ts';
-import { type Address, placeholderHost } from '../../server/membership/instance-address.ts';
+import { internalsOf } from '../../client/session/internals.ts';
+import { type Address, formatAddress, placeholderHost } from '../../server/membership/instance-address.ts';
 import type { Service } from '../../server/node/service.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
@@ -24,6 +25,7 @@ export function createMember(start: Start, ensemble: EnsembleInfo, ended: () => 
   const { peers, place } = presence;
   const address = (): Address => peers.ownAddress ?? { host: '127.0.0.1', port: slot.port };
   const { node, guided } = host.create(optionsOf(start, ensemble, address()), serviceOf(start, ended));
+  internalsOf(node).address = () => formatAddress(address());
   const isNew = !hasServed && !forgotten?.includes(ensemble.id) && voterIds(node.members.servers).includes(id);
   const membership = new FleetMembership({
     fleet,

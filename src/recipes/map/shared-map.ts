@@ -1,4 +1,3 @@
-import type { EventEmitter } from 'eventemitter3';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
@@ -144,27 +143,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return new this(source, maps, await withWaitOptions(subject, options, ({ signal }) => maps.open(terms, signal)));
   }
 
-  /** Adds a listener. */
-  override on<Event extends EventEmitter.EventNames<SharedMapEvents<T>>>(
-    event: Event,
-    fn: EventEmitter.EventListener<SharedMapEvents<T>, Event>,
-    context?: unknown,
-  ): this {
-    this.#listen();
-    return super.on(event, fn, context);
-  }
-
-  /** Adds a listener for one event. */
-  override once<Event extends EventEmitter.EventNames<SharedMapEvents<T>>>(
-    event: Event,
-    fn: EventEmitter.EventListener<SharedMapEvents<T>, Event>,
-    context?: unknown,
-  ): this {
-    this.#listen();
-    return super.once(event, fn, context);
-  }
-
-  #listen(): void {
+  /** @internal */
+  protected override listening(): void {
     if (!this.#closing.signal.aborted) this.#copy.audience.add(this);
   }
 

@@ -18,7 +18,10 @@ import { ItemWorks, type Work } from './item-works.ts';
 
 /** A participating process. */
 export interface Participant {
+  /** The label of its locks. */
   readonly id: string;
+  /** The name of its member znode, which the plan uses. No other participant has it. */
+  readonly name: string;
   readonly work: Work;
   /** Receives the errors that must end the run. */
   readonly fail: (error: unknown) => void;
@@ -29,8 +32,11 @@ const ENTRY_BYTES = 64;
 /** How long the planner waits to observe a plan that it wrote, in ms. It might have been deleted immediately. */
 const RETRY = 1000;
 
+/** The parent of the locks of the division at `path`. */
+export const itemsPath = (path: string): string => childPath(path, 'items');
+
 /** The name of an item's znode. */
-const nameOf = (item: string): string => encodeURIComponent(item).replaceAll('.', '%2E');
+export const nameOf = (item: string): string => encodeURIComponent(item).replaceAll('.', '%2E');
 
 /** The bytes that the locks of these items add to the transaction that closes their session. */
 export function lockBytes(path: string, items: readonly string[]): number {
@@ -53,7 +59,7 @@ export class ItemDivision {
 
   constructor(source: Session | KeptSession, path: string, items: readonly string[], clock: Clock) {
     this.plannerPath = childPath(path, PARTITIONER.election);
-    this.itemsPath = childPath(path, 'items');
+    this.itemsPath = itemsPath(path);
     this.#source = source;
     this.#membersPath = childPath(path, 'members');
     this.#items = items;
@@ -66,7 +72,7 @@ export class ItemDivision {
   }
 
   /** Runs until it fails, with ABORTED after `signal`. All work has finished by then. */
-  async participate({ id, work, fail }: Participant, signal: AbortSignal): Promise<void> {
+  async participate({ id, name, work, fail }: Participant, signal: AbortSignal): Promise<void> {
     const [source, clock] = [this.#source, this.#clock];
     const election = (path: string): Election => new Election(source, path, { label: id, clock });
     const works = new ItemWorks(
@@ -76,10 +82,10 @@ export class ItemDivision {
     );
     await using group = new Group(source, this.#membersPath, { clock });
     await using plan = await this.#plan.follow({ signal });
-    const member = group.join(id);
+    const member = group.join(name, id);
     const reassign = (): void => {
       const { value } = plan.current;
-      works.assign(new Set(Object.keys(value).filter((item) => value[item] === id)));
+      works.assign(new Set(Object.keys(value).filter((item) => value[item] === name)));
     };
     plan.on('change', reassign);
     plan.on('end', fail);

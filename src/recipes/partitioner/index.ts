@@ -1,1 +1,1 @@
-export { Partitioner, type PartitionerOptions } from './partitioner.ts';
+export { Partitioner, type PartitionerEvents, type PartitionerOptions } from './partitioner.ts';

@@ -12,9 +12,12 @@ export function slotOf(item: string): number {
   return ((hash ^ (hash >>> 16)) >>> 0) % SLOTS.length;
 }
 
+/** The items of each slot that has any. */
+export type Slots = ReadonlyMap<string, readonly string[]>;
+
+export const slotsOf = (items: readonly string[]): Slots => Map.groupBy(items, (item) => SLOTS[slotOf(item)]);
+
 /** Runs the work for all items of a slot. */
-export function slotWork(items: readonly string[], work: Work): Work {
-  const slots: string[][] = SLOTS.map(() => []);
-  for (const item of items) slots[slotOf(item)].push(item);
-  return (slot, term) => Promise.all((slots[Number(slot)] ?? []).map((item) => work(item, term)));
+export function slotWork(slots: Slots, work: Work): Work {
+  return (slot, term) => Promise.all((slots.get(slot) ?? []).map((item) => work(item, term)));
 }

@@ -18,7 +18,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/map/shared-map.ts',
     find: 'await this.#copy.sync(signal);',
     replace: '',
-    seeds: 20,
+    seeds: 40,
   },
   {
     name: 'serial: the next element of a key overtakes a retry',

@@ -35,6 +35,15 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 20,
   },
   {
+    name: 'partitioner: the newest ticket names the owner',
+    why: 'the next process waits in the queue while the owner still works',
+    rule: 'partitioner',
+    file: 'src/recipes/partitioner/holders.ts',
+    find: 'compareZxid(a.stat.czxid, b.stat.czxid)',
+    replace: 'compareZxid(b.stat.czxid, a.stat.czxid)',
+    seeds: 5,
+  },
+  {
     name: 'schedule: a time that was done is due again',
     why: 'a job starts at most once for each time',
     rule: 'schedule',

@@ -35,14 +35,13 @@ function worker(session: Session, id: string, items: readonly string[]) {
     await new Promise((resolve) => signal.addEventListener('abort', resolve));
     for (const set of [held, mine]) set.delete(item);
   };
-  const done = request.run(id, () =>
-    new Partitioner(session, '/shards', items, { id, clock }).run(work, { signal: leaving.signal }),
-  );
+  const partitioner = new Partitioner(session, '/shards', items, { id, clock });
+  const done = request.run(id, () => partitioner.run(work, { signal: leaving.signal }));
   const leave = (): Promise<void> => {
     leaving.abort();
     return sim.run(done);
   };
-  return { mine, leave };
+  return { partitioner, mine, leave };
 }
 
 describe('a partitioner with a long list', () => {
@@ -69,8 +68,11 @@ describe('a partitioner with a long list', () => {
     await candidates(2);
     const last = await start('last', list(20));
     await sim.until(() => first.mine.size === 10 && last.mine.size === 10);
+    const told = new Set<string>();
+    slots.partitioner.on('change', (item, owner) => owner === 'slots' && told.add(item));
     await first.leave();
-    await sim.until(() => slots.mine.size === LONG.length);
+    await sim.until(() => slots.mine.size === LONG.length && told.size === LONG.length);
+    expect(['item-7', 'unlisted'].map((item) => slots.partitioner.ownerOf(item))).toEqual(['slots', undefined]);
     await slots.leave();
     await sim.until(() => last.mine.size === 20);
   });

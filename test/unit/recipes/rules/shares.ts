@@ -14,9 +14,30 @@ function isAlive(error: unknown): boolean {
   return error.code !== 'NODE_STOPPED';
 }
 
+/** Collects each item with the label of each first ticket that it has on any server. */
+function watchHolders(sim: Simulator): Pick<Set<string>, 'has'> {
+  const holders = new Set<string>();
+  const look = (tree: ReturnType<Simulator['treeOf']>): void => {
+    for (const item of ITEMS) {
+      const names = tree.getChildren(`/shards/items/${item}`) ?? [];
+      const [first] = names.toSorted((a, b) => Number(a.slice(-10)) - Number(b.slice(-10)));
+      if (first !== undefined) holders.add(`${item} ${tree.getData(`/shards/items/${item}/${first}`)!.text()}`);
+    }
+  };
+  sim.addProbe({ applied: (_server, _txn, tree) => look(tree) });
+  return {
+    // What a server finds in its log when it starts is nowhere told as applied.
+    has: (holder) => {
+      for (const id of sim.servers) if (sim.isUp(id) && sim.node(id).serving) look(sim.treeOf(id));
+      return holders.has(holder);
+    },
+  };
+}
+
 /**
  * An item has one process for each token, and that only when the one before it has left. After the
- * faults each process has a fair part, and no item is without one.
+ * faults each process has a fair part, no item is without one, and all know the owners. Only a process that has been
+ * first in an item's wait queue is ever named as its owner.
  */
 export const partitioner: Rule = (options) =>
   contest((sim, _eventually, operate) => {
@@ -26,6 +47,7 @@ export const partitioner: Rule = (options) =>
     const tokens = new Set<string>();
     /** What each process works on. */
     const having = new Map<string, Set<string>>();
+    const holders = watchHolders(sim);
     const isFair = (): boolean => {
       const sizes = [...having.values()].map(({ size }) => size);
       const items = new Set([...having.values()].flatMap((own) => [...own]));
@@ -50,9 +72,16 @@ export const partitioner: Rule = (options) =>
           while (!signal.aborted) await sleep(20);
           mine.delete(item);
         };
-        const run = new Partitioner(source, '/shards', ITEMS, { id: label, clock }).run(work, {
-          signal: leaving.signal,
+        const told = new Map<string, string | undefined>();
+        const shards = new Partitioner(source, '/shards', ITEMS, { id: label, clock }).on('change', (item, owner) => {
+          if (owner === told.get(item)) sim.kernel.fail(new Error(`TrueOwner: ${item} has not changed`));
+          if (owner !== undefined && !holders.has(`${item} ${owner}`))
+            sim.kernel.fail(new Error(`TrueOwner: ${owner} has never held ${item}`));
+          told.set(item, owner);
         });
+        const knows = (item: string): boolean =>
+          shards.ownerOf(item) === told.get(item) && having.get(told.get(item)!)?.has(item) === true;
+        const run = shards.run(work, { signal: leaving.signal });
         const ended = run.then(() => true, isAlive);
         // Comes and goes at first. Then it stays, and has its turn whenever the division is fair.
         if (sim.now < 6000 && chance.chance(0.5)) {
@@ -65,7 +94,7 @@ export const partitioner: Rule = (options) =>
           });
           while (!isOver) {
             await sleep(50);
-            if (isFair()) turn();
+            if (isFair() && ITEMS.every(knows)) turn();
           }
         }
         if (!(await ended)) return;
@@ -106,7 +135,7 @@ export const slots: Rule = (options) =>
               '/shards',
               ITEMS,
               clock,
-              { id: label, work, fail: (error) => leaving.abort(isAlive(error)) },
+              { id: label, name: label, work, fail: (error) => leaving.abort(isAlive(error)) },
               signal,
             )
           : new Partitioner(source, '/shards', ITEMS, { id: label, clock }).run(work, { signal });
