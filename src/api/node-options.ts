@@ -93,6 +93,13 @@ export interface PortableNodeOptions {
    * @default 200
    */
   readonly finalizeWait?: number | undefined;
+  /**
+   * The timeout of `node.session`, in ms: how long a dead process keeps its locks, items and jobs. It must be at least
+   * one tick, and `minSessionTimeout` and `maxSessionTimeout` limit only its default.
+   *
+   * @default 10 ticks
+   */
+  readonly sessionTimeout?: number | undefined;
   /** The shortest session timeout that the server grants, in ms. @default 2 ticks */
   readonly minSessionTimeout?: number | undefined;
   /** The longest session timeout that the server grants, in ms. @default 20 ticks */

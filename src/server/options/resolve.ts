@@ -124,7 +124,7 @@ export function resolveOptions(
   const configVersion = resolveVersion(options.configVersion ?? ZXID_NONE);
   const auth = resolveAuth(options, logger);
   const settings = valuesOf(REPLICA_SETTINGS, options, derivedDefaults(!configVersion.isZero()));
-  checkTimes(settings);
+  checkTimes(settings, options);
   checkEnsemble(settings, options);
   return {
     id,
@@ -238,11 +238,14 @@ function resolveAddress(
   };
 }
 
-function checkTimes(settings: ReplicaSettings): void {
+function checkTimes(settings: ReplicaSettings, { sessionTimeout }: PortableNodeOptions): void {
   const { tickTime, leaderTimeout, minSessionTimeout: min, maxSessionTimeout: max } = settings;
   for (const name of ['initLimit', 'syncLimit'] as const)
     integerOption(name, settings[name], 1, Math.floor(MAX_INT / tickTime));
   if (max < min) throw badOption('maxSessionTimeout', `must not be below minSessionTimeout (${min})`, max);
+  // The leader hears of the sessions of another server only twice per tick.
+  if ((sessionTimeout ?? tickTime) < tickTime)
+    throw badOption('sessionTimeout', `must not be below tickTime (${tickTime}), so lower that too`, sessionTimeout);
   if (leaderTimeout > 0 && leaderTimeout < MIN_LEADER_TIMEOUT)
     throw badOption('leaderTimeout', `must be 0 or at least ${MIN_LEADER_TIMEOUT} ms`, leaderTimeout);
 }

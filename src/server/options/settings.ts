@@ -25,6 +25,7 @@ export const REPLICA_SETTINGS = {
   leaderTimeout: integer({ default: 0, min: 0, key: 'leaderTimeout' }),
   minSessionTimeout: integer({ min: 1, key: 'minSessionTimeout' }),
   maxSessionTimeout: integer({ min: 1, key: 'maxSessionTimeout' }),
+  sessionTimeout: integer({ min: 1 }),
   finalizeWait: integer({ default: 200, min: 0 }),
   electionPortBindRetry: integer({ default: 3, min: 0, key: 'electionPortBindRetry' }),
   releaseTimeout: integer({ default: 0, min: 0 }),
@@ -50,11 +51,16 @@ export const REPLICA_SETTINGS = {
   procedureReads: oneOf(['caller', 'all']),
 } satisfies NodeSettings;
 
+/** The timeout of a session that asks for none. */
+export const DEFAULT_SESSION_TICKS = 10;
+
 /** The defaults of the settings above that follow from other options. */
 export const derivedDefaults = (hasConfigVersion: boolean): Derived<ValuesOf<typeof REPLICA_SETTINGS>> => ({
   reconfigEnabled: () => hasConfigVersion,
   minSessionTimeout: ({ tickTime }) => 2 * tickTime,
   maxSessionTimeout: ({ tickTime, minSessionTimeout }) => Math.max(20 * tickTime, minSessionTimeout),
+  sessionTimeout: ({ tickTime, minSessionTimeout, maxSessionTimeout }) =>
+    Math.min(Math.max(DEFAULT_SESSION_TICKS * tickTime, minSessionTimeout), maxSessionTimeout),
 });
 
 export const CLIENT_PORT_SETTINGS = {

@@ -122,7 +122,7 @@ export function exportedOptions(exports: object): Record<string, unknown> {
   checkNames(options, Object.keys(ENSEMBLE_NODE_RULES), 'thread.module');
   refuseIneffective(
     options,
-    [...APPLICATION_SIDE, 'discover', ...FLEET_ONLY],
+    [...APPLICATION_SIDE, 'sessionTimeout', 'discover', ...FLEET_ONLY],
     'as an export of thread.module: pass it to createEnsembleNode',
   );
   return options;

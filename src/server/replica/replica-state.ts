@@ -321,8 +321,10 @@ export class ReplicaState implements StateMachine {
     this.#cleaner = new Cleaner(this.tree, options.containerCheckInterval, now, options.keepWrittenContainers);
     const isForced = identity.isForcedAfter(epochOf(this.tree.lastZxid));
     this.#embargo = isForced || !this.tree.has(EMBARGO_PATH) ? null : new Embargo(this.tree);
-    // A lease lasts half of its session's timeout.
-    const requests = embargoRequests(this.tree, isForced, Math.ceil(options.maxSessionTimeout / 2));
+    // A lease lasts half of its session's timeout, which the options of another server can have set.
+    let longest = Math.max(options.maxSessionTimeout, options.sessionTimeout);
+    if (isForced) for (const { timeout } of this.tree.sessions.values()) longest = Math.max(longest, timeout);
+    const requests = embargoRequests(this.tree, isForced, Math.ceil(longest / 2));
     if (requests.length > 0 || this.#embargo !== null)
       options.logger('info', `new locks and jobs wait until ${EMBARGO_PATH} is deleted`, { server: options.id });
     return requests.map((record) => own(EMBARGO_SESSION, record));

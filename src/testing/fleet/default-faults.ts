@@ -1,4 +1,4 @@
-import { DEFAULT_SESSION_TICKS } from '../../server/node/sessions/sessions.ts';
+import { DEFAULT_SESSION_TICKS } from '../../server/options/settings.ts';
 import { BEFORE_REPLY, drawFaults, type Fault, type FaultMix, HOLDER, type WholeFault } from '../explore/faults.ts';
 import {
   drawProgressFaults,
@@ -46,10 +46,13 @@ const KINDS: readonly Fault['kind'][] = [
 
 /** The length of a fault that outlasts `node.session`, in ms. The leader rounds an expiry up to a tick. */
 function outlasting(sim: Simulator): number {
-  const { minSessionTimeout = 0, maxSessionTimeout = Number.POSITIVE_INFINITY } =
-    sim.fleet!.instances[0]?.setup.shared ?? {};
+  const {
+    minSessionTimeout = 0,
+    maxSessionTimeout = Number.POSITIVE_INFINITY,
+    sessionTimeout,
+  } = sim.fleet!.instances[0]?.setup.shared ?? {};
   const timeout = Math.min(Math.max(DEFAULT_SESSION_TICKS * sim.tickTime, minSessionTimeout), maxSessionTimeout);
-  return timeout + sim.tickTime + TAKEOVER;
+  return (sessionTimeout ?? timeout) + sim.tickTime + TAKEOVER;
 }
 
 /** The default duration of a fleet's faults, in ms. */

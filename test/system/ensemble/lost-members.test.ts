@@ -1,10 +1,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import { configFromZooCfg, createEnsembleNode, fileStorage, systemClock, zxidHex } from '../../../src/index.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
 import { Lock } from '../../../src/recipes/index.ts';
+import { EMBARGO_SESSION } from '../../../src/server/replica/embargo.ts';
+import { SessionTracker } from '../../../src/server/replica/session-tracker.ts';
 import { EMBARGO_PATH } from '../../../src/tree/paths.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 
@@ -33,11 +35,11 @@ function dynamic(members: readonly string[], suffix = ''): string {
 }
 
 /** Runs the three members. Resolves with the version of their configuration. */
-async function runEnsemble(isReconfigured = false): Promise<string> {
+async function runEnsemble(isReconfigured = false, sessionTimeout?: number): Promise<string> {
   const files = await Promise.all(
     [1, 2, 3].map((id) => configure(id, [...lines, `reconfigEnabled=${isReconfigured}`])),
   );
-  const nodes = files.map(({ options }) => createEnsembleNode(options));
+  const nodes = files.map(({ options }) => createEnsembleNode({ ...options, sessionTimeout }));
   try {
     await Promise.all(nodes.map((node) => node.start()));
     if (isReconfigured) await nodes[0].reconfigure({ servers: nodes[0].members.servers });
@@ -78,6 +80,22 @@ test('holds wait after a forced membership, because a lost server can still have
     await new Lock(node.session, '/lock').run(() => expect(node.tree.exists(EMBARGO_PATH)).toBeUndefined());
   }
   expect(embargoes).toEqual([true, false]);
+});
+
+test.each([
+  [100_000, undefined],
+  [undefined, 100_000],
+])('that wait covers a sessionTimeout of %s before and of %s after', async (before, sessionTimeout) => {
+  await runEnsemble(false, before);
+  const { options } = await configure(1, lines);
+  const parts = { storage: fileStorage({ dataDir: options.dataDir! }), clock: systemClock(), logger: () => {} };
+  await forceMembers({ ...options, ...parts }, [1], true);
+  const touch = vi.spyOn(SessionTracker.prototype, 'touch');
+  onTestFinished(() => touch.mockRestore());
+  await using node = createEnsembleNode({ ...(await configure(1, lines)).options, sessionTimeout });
+  await node.start();
+  await node.session.sync();
+  expect(touch).toHaveBeenCalledWith(EMBARGO_SESSION, 50_000, expect.anything());
 });
 
 test('a dynamic file must have all members of the version in its name', async () => {

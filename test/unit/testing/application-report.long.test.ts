@@ -176,6 +176,7 @@ test.for([
   [{}, 20_000],
   [{ maxSessionTimeout: 5000 }, 5000],
   [{ minSessionTimeout: 100_000 }, 100_000],
+  [{ sessionTimeout: 60_000 }, 60_000],
 ] as const)('a fleet with %j gets a deployment, and faults that outlast %i ms', ([ensemble, timeout]) => {
   using sim = createSimulation({ seed: 1, fleet: true, ensemble });
   const faults = drawFleetFaults(new Chance(1, 'faults'), sim, fleetDuration(sim));

@@ -63,6 +63,15 @@ describe('starting', () => {
   });
 
   test.for([
+    [{ sessionTimeout: 3000 }, 3000],
+    [{ sessionTimeout: 60_000, fleet: true }, 60_000],
+    [{ maxSessionTimeout: 3000 }, 3000],
+  ] as const)('%j gives node.session a timeout of %i ms', async ([options, timeout]) => {
+    const [{ session }] = (await start({ size: 1, ...options })).nodes;
+    expect((await session.ready()).timeout).toBe(timeout);
+  });
+
+  test.for([
     [0, 'size'],
     [32, 'size'],
     [1.5, 'size'],

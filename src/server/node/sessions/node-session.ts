@@ -70,7 +70,7 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
 
   constructor(sessions: Sessions, abandoned?: AbandonedSessions) {
     const open = async (signal: AbortSignal): Promise<Session> => {
-      const session = await sessions.open({ transparentFailover: true, signal });
+      const session = await sessions.open({ transparentFailover: true, signal }, true);
       abandoned?.add(session.id);
       session.saved = () => abandoned?.spare(session.id);
       return session;

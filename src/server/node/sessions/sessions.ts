@@ -26,14 +26,12 @@ import type { Random } from '../../../seams/random.ts';
 import type { TxnResult } from '../../../tree/tree.ts';
 import type { SessionTouch } from '../../../zab/messages.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
+import { DEFAULT_SESSION_TICKS } from '../../options/settings.ts';
 import { SESSION_RULES } from '../../options/tables.ts';
 import type { HolderHost, ReplicaControl, SessionHolder } from '../../replica/hooks.ts';
 import { type OpenSteps, openAcrossFailovers } from './failover-open.ts';
 import { OutstandingCalls } from './outstanding-calls.ts';
 import { LocalSession, type SessionHost, type SessionSettings } from './session.ts';
-
-/** The timeout of a session that asks for none, such as `node.session`. */
-export const DEFAULT_SESSION_TICKS = 10;
 
 /**
  * An `openSession` in progress. It waits for its createSession transaction, or for the leader's verdict on a session to
@@ -169,16 +167,17 @@ export class Sessions implements SessionHost, SessionHolder {
 
   // ---- opening ----
 
-  open(options: SessionOptions | undefined): Promise<LocalSession> {
+  /** `isOfNode` is set for a session of `node.session`, whose timeout is not negotiated. */
+  open(options: SessionOptions | undefined, isOfNode = false): Promise<LocalSession> {
     checkedCopy(options ?? {}, SESSION_RULES);
     const signal = options?.signal;
     // This error ends a kept session, which would otherwise retry for ever.
     if (this.stopped?.cause === null && this.drain.signal.aborted) return Promise.reject(this.drain.signal.reason);
     if (this.stopped !== null) return Promise.reject(stoppedError('not-done', this.stopped.cause));
     if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));
-    const { tickTime, minSessionTimeout, maxSessionTimeout } = this.#options;
+    const { tickTime, minSessionTimeout, maxSessionTimeout, sessionTimeout } = this.#options;
     const wanted = checkedTimeout(options?.timeout ?? DEFAULT_SESSION_TICKS * tickTime);
-    const timeout = Math.min(Math.max(wanted, minSessionTimeout), maxSessionTimeout);
+    const timeout = isOfNode ? sessionTimeout : Math.min(Math.max(wanted, minSessionTimeout), maxSessionTimeout);
     const defaultAcl = checkedDefaultAcl(options?.defaultAcl, this.#options.auth);
     const transparentFailover = options?.transparentFailover ?? this.#options.transparentFailover;
     const settings = { timeout, defaultAcl, transparentFailover };

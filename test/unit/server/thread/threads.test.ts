@@ -10,6 +10,7 @@ import {
   systemClock,
   type ZabError,
 } from '../../../../src/index.ts';
+import { int, Partitioner, SharedMap } from '../../../../src/recipes/index.ts';
 import { bundle } from '../../../support/bundle.ts';
 import { runChildSync } from '../../../support/children.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
@@ -144,6 +145,17 @@ test.each([
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
   const create = () => createEnsembleNode({ id: 1, servers, dataDir: folder, thread: true, ...options });
   expect(create).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS', message: expect.stringMatching(message) }));
+});
+
+test("node.session has its sessionTimeout, awaits a map's value and knows an item's owner", async () => {
+  const [node] = await start({ sessionTimeout: 60_000 });
+  const map = await SharedMap.open(node, '/starts', { codec: int });
+  const [started, never] = [map.when('a', (count) => count === 1), failureOf(map.when('a', () => false))];
+  const partitioner = new Partitioner(node.session, '/items', ['a'], { id: 'one' });
+  const run = partitioner.run((item) => map.increment(item));
+  expect([await started, partitioner.ownerOf('a'), node.session.timeout]).toEqual([1, 'one', 60_000]);
+  await Promise.all([node.shutdown(), run]);
+  expect(await never).toMatchObject({ code: 'NODE_STOPPED' });
 });
 
 test('a failed start reports the cause', async () => {
