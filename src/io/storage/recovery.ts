@@ -234,8 +234,10 @@ export interface Truncation {
 
 /** Plans to end the history at `zxid`. Throws if `zxid` is not in the history. Changes no file. */
 export function* planTruncation(disk: Disk, dirs: StoreDirs, zxid: Long): Steps<Truncation> {
-  const file = yield* newestIntact(disk, dirs, zxid);
   const all = yield* listSnapshots(disk, dirs.snapshots);
+  // A truncation after the newest snapshot does not change what a recovery starts from, so that is not read.
+  const isAfterAll = all.length > 0 && compareZxid(all[0].zxid, zxid) < 0;
+  const file = isAfterAll ? all[0] : yield* newestIntact(disk, dirs, zxid);
   const snapshots = all.filter((snapshot) => compareZxid(snapshot.zxid, zxid) > 0);
   const base = file?.zxid ?? ZXID_NONE;
   if (file === undefined) {

@@ -120,6 +120,15 @@ describe('the watermark', () => {
   });
 });
 
+it('a truncation after the newest snapshot does not read it', async () => {
+  const { disk, calls } = await filled();
+  const steps: string[] = [];
+  disk.onStep((line) => steps.push(line));
+  await calls.truncate(z(3, 3));
+  expect(steps.join()).toContain(NEWEST);
+  expect(steps.filter((line) => line.includes('/snapshot.'))).toEqual([]);
+});
+
 it('every truncation is logged with its zxids', async () => {
   const logger = vi.fn();
   const { disk, calls } = await filled('/d', logger);
