@@ -1,5 +1,7 @@
 import { Op } from '../../base/model/codes.ts';
+import type { Request } from '../../base/model/records.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
+import type { QuorumRules } from '../../zab/quorum.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Electorate, ServerSet } from './electorate.ts';
 import type { Ledger } from './ledger.ts';
@@ -11,8 +13,14 @@ interface Pulse {
   pongs: number;
 }
 
-/** A pending sync: for each link, how many PINGs had been sent when it arrived. */
-type Pending = ReadonlyMap<number, number>;
+interface Pending {
+  /** For each link, how many PINGs had been sent when the sync arrived. */
+  readonly pings: ReadonlyMap<number, number>;
+  /** The participants when it was sent. A leader that was paused can get it after all of them have been replaced. */
+  readonly rules: QuorumRules | undefined;
+}
+
+const keyOf = (learner: number, { sessionId, cxid }: Request): string => `${learner} ${sessionId} ${cxid}`;
 
 /**
  * SyncConfirmed: a leader answers a sync only if a quorum was in its epoch after the call began. A link lasts for one
@@ -25,6 +33,8 @@ export class Confirmations extends NoopProbe {
   /** By leader and number of its end of the link. */
   readonly #pulses = new Map<number, Map<number, Pulse>>();
   readonly #pending = new Map<number, Map<number, Pending[]>>();
+  /** The rules of each sync that has not arrived yet. */
+  readonly #sentUnder = new Map<string, QuorumRules>();
   /** Answers that the members known at the time do not justify. */
   readonly #doubtful: { readonly leader: number; readonly learner: number; readonly set: ServerSet }[] = [];
 
@@ -58,21 +68,25 @@ export class Confirmations extends NoopProbe {
     if (message.type === Packet.PING && message.touches !== null) this.#pulse(to, from, link).pongs++;
     else if (message.type === Packet.REQUEST && message.request.op === Op.sync) {
       const left = [...this.#pulsesOf(to)].map(([number, { pings }]) => [number, pings] as const);
-      this.#pendingOf(to, link).push(new Map(left));
+      const key = keyOf(from, message.request);
+      this.#pendingOf(to, link).push({ pings: new Map(left), rules: this.#sentUnder.get(key) });
+      this.#sentUnder.delete(key);
     }
   }
 
   override sent(from: number, to: number, link: number, message: QuorumMessage): void {
     if (message.type === Packet.PING && message.touches === null) this.#pulse(from, to, link).pings++;
     else if (message.type === Packet.SYNC) this.#answered(from, to, this.#pendingOf(from, link).shift());
+    else if (message.type === Packet.REQUEST && message.request.op === Op.sync)
+      this.#sentUnder.set(keyOf(from, message.request), this.#quorum.rules);
   }
 
   #answered(leader: number, learner: number, sync: Pending | undefined): void {
     if (sync === undefined) return;
     let set = this.#quorum.bit(leader) | this.#quorum.bit(learner);
     for (const [link, pulse] of this.#pulsesOf(leader))
-      if (pulse.pongs > (sync.get(link) ?? 0)) set |= this.#quorum.bit(pulse.learner);
-    if (!this.#quorum.isQuorum(set)) this.#doubtful.push({ leader, learner, set });
+      if (pulse.pongs > (sync.pings.get(link) ?? 0)) set |= this.#quorum.bit(pulse.learner);
+    if (!this.#quorum.isQuorum(set, sync.rules)) this.#doubtful.push({ leader, learner, set });
   }
 
   /**

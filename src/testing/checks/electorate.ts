@@ -66,10 +66,15 @@ export class Electorate extends NoopProbe {
     return this.#voted.has(id);
   }
 
-  isQuorum(set: ServerSet): boolean {
+  /** The rules of the current participants. */
+  get rules(): QuorumRules {
+    return this.#rules;
+  }
+
+  isQuorum(set: ServerSet, rules = this.#rules): boolean {
     let voters = 0;
-    for (const id of this.#rules.ids) if (set & this.bit(id)) voters |= this.#rules.bit(id);
-    return this.#rules.isQuorum(voters);
+    for (const id of rules.ids) if (set & this.bit(id)) voters |= rules.bit(id);
+    return rules.isQuorum(voters);
   }
 
   /** The members that a server shows. */

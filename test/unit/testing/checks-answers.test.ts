@@ -155,6 +155,22 @@ describe('SyncConfirmed', () => {
   });
 
   it.each([
+    ['holds if it was sent before', true, []],
+    ['is violated if it was sent after', false, ['SyncConfirmed']],
+  ])('%s the voters of a paused leader were replaced', (_, isEarly, expected) => {
+    const request = { sessionId: Long.UONE, cxid: 1, op: Op.sync, auth: [], record: null, body: new Uint8Array(0) };
+    const replace = (s: Story) => s.checks.agreed(3, 'server.3=host:1:2:participant\nversion=200000001');
+    const rules = rulesOf((s) => {
+      if (!isEarly) replace(s);
+      s.send(2, 1, { type: Packet.REQUEST, request }, 2);
+      replace(s);
+      s.receive(2, 1, { type: Packet.REQUEST, request }, 2);
+      answersSync(s);
+    });
+    expect(rules).toEqual(expected);
+  });
+
+  it.each([
     [4, ['SyncConfirmed']],
     [3, []],
   ])('counts neither the request nor the answer of an observer: server %i answers a PING', (server, expected) => {
