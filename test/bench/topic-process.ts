@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FleetOptions } from 'zab-ensemble';
 import { answerCalls } from '../../examples/support/processes.ts';
+import { eventually } from '../support/waiting.ts';
 import { divert } from './divert.ts';
 import { spread } from './stats.ts';
 
@@ -79,7 +80,7 @@ async function perform({ inFlight, seconds, pause }: { inFlight: number; seconds
 
 /** Waits for this many messages, and resolves to the median of their times. */
 async function collect(count: number): Promise<number> {
-  while (times.length < count) await sleep(1);
+  await eventually('all messages', () => times.length >= count, { interval: 1 });
   if (times.length > count) throw new Error(`${times.length} messages have arrived instead of ${count}`);
   const { median } = spread(times);
   times = [];

@@ -1,7 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { checkOutsideMaps } from '../locks/outside-maps.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 
 /* Turns messages into operations, for `Topic.publish` and for `tx.publish`. */
@@ -15,6 +14,8 @@ export interface TopicPart {
   readonly carrier: string;
   /** Validates and encodes a value. Throws BAD_ARGUMENTS. */
   messageOf(value: unknown): Message;
+  /** Throws BAD_ARGUMENTS, or rejects with it, if the topic's znodes would be part of a map. */
+  checkPlace(session: Session, signal: AbortSignal): Promise<void> | undefined;
 }
 
 export interface Message {
@@ -28,13 +29,6 @@ export const TOPIC_PARTS = new WeakMap<object, TopicPart>();
 /** The estimated size of a message in a transaction. */
 export const bytesOfMessage = ({ topic, data }: Message): number =>
   OPERATION_BYTES + topic.carrier.length + data.length;
-
-/** Throws BAD_ARGUMENTS, or rejects with it, if the topic's znodes would be part of a map. */
-export const checkPlace = (
-  { source, path }: TopicPart,
-  session: Session,
-  signal: AbortSignal,
-): Promise<void> | undefined => checkOutsideMaps(source, session, path, signal, { name: 'a topic', home: '/topics' });
 
 /**
  * The carrier gets each message as its data, and is deleted in the same transaction. So only the log has them. The

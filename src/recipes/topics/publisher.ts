@@ -7,7 +7,7 @@ import { type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
 import { type CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
-import { bytesOfMessage, checkPlace, type Message, publication, type TopicPart } from './messages.ts';
+import { bytesOfMessage, type Message, publication, type TopicPart } from './messages.ts';
 
 type Publish = WriteCall<CallTerms & { readonly message: Message }>;
 
@@ -45,6 +45,6 @@ class Publisher implements Planner<Publish> {
     let bytes = 0;
     const calls = all.filter((call, i) => (bytes += call.bytes) <= SHARED_BYTES || i === 0);
     const plan = { calls, operations: publication(calls.map(({ write }) => write.message)) };
-    return checkPlace(this.#topic, session, signal)?.then(() => plan) ?? plan;
+    return this.#topic.checkPlace(session, signal)?.then(() => plan) ?? plan;
   }
 }

@@ -8,6 +8,7 @@ import { internalsOf } from '../../client/session/internals.ts';
 import { markWrites } from '../../client/session/repeatable.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inner } from '../../tree/paths.ts';
+import { checkOutsideMaps } from '../locks/outside-maps.ts';
 import { errorAt } from '../runtime/errors.ts';
 import { WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
@@ -27,6 +28,8 @@ const USAGES = {
     example: 'for await (const { value } of topic.subscribe())',
   },
 } satisfies Record<string, Usage>;
+
+const KIND = { name: 'a topic', home: '/topics' };
 
 /** Options of {@link Topic}. */
 export interface TopicOptions<T, Input = T> {
@@ -79,6 +82,7 @@ export class Topic<T, Input = T> {
       parent: childPath(root, TOPIC_INTERNALS),
       carrier: inner(root) + TOPIC_MESSAGE,
       messageOf: (value) => ({ topic: this.#part, data: encoded(codec, value as Input, root, roomForValue(source)) }),
+      checkPlace: (session, signal) => checkOutsideMaps(source, session, root, signal, KIND),
     };
     TOPIC_PARTS.set(this, this.#part);
   }

@@ -4,7 +4,7 @@ import type { ZabError } from '../../base/model/errors.ts';
 import { TOPIC_MESSAGE } from '../../base/model/recipe-names.ts';
 import { childPath, createAndDelete } from '../runtime/znodes/own-znode.ts';
 import { createsOf, missingParents, multiInContainers } from '../runtime/znodes/parents.ts';
-import { checkPlace, type Message, publication } from './messages.ts';
+import { type Message, publication } from './messages.ts';
 
 /** Plans the messages in a transaction of maps. It has no marker in their topics, so it creates their containers. */
 export class PlannedMessages {
@@ -26,7 +26,7 @@ export class PlannedMessages {
     const topics = [...byParent].filter(([parent]) => !this.#parents.has(parent));
     const guesses = await Promise.all(
       topics.map(([parent, [{ topic }]]) =>
-        Promise.all([missingParents(this.#session, parent), checkPlace(topic, this.#session, this.#signal)]),
+        Promise.all([missingParents(this.#session, parent), topic.checkPlace(this.#session, this.#signal)]),
       ),
     );
     const start = this.operations.length;

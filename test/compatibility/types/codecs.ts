@@ -7,6 +7,7 @@ import {
   SharedMap,
   SharedValue,
   type StandardSchema,
+  Topic,
   text,
 } from '../../../src/recipes/index.ts';
 
@@ -54,6 +55,13 @@ export async function aDateIsReadAsAString(node: EnsembleNode, order: Order): Pr
   await queue.put(order);
   await map.transaction((tx) => tx.put(queue, order));
   expectTypeOf((await queue.take()).value).toEqualTypeOf<Stored>();
+
+  const topic = new Topic(node.session, '/a', { codec: json<Order>() });
+  await topic.publish(order);
+  await map.transaction((tx) => tx.publish(topic, order));
+  // @ts-expect-error: the topic decides the type of its messages.
+  await map.transaction((tx) => tx.publish(topic, 'an order'));
+  for await (const message of topic.subscribe()) expectTypeOf(message.value).toEqualTypeOf<Stored>();
 
   const value = new SharedValue(node.session, '/a', { codec: json<Order>(), initial: order });
   expectTypeOf(await value.update((old) => old)).toEqualTypeOf<Stored>();
