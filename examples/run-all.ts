@@ -11,6 +11,7 @@ const EXAMPLES = [
   'lock.ts',
   'service-discovery.ts',
   'read-model/main.ts',
+  'rooms/main.ts',
   'fleet/replace-all.ts',
   'custom-transport/main.ts',
 ];

@@ -99,6 +99,15 @@ async function writeHistory(): Promise<void> {
   await node.session.setData('/app/config', 'second');
 }
 
+/** A client connects until it is let into the room, and prints what it gets back. */
+function enterRoom(ports: Ports): void {
+  const socket = new WebSocket(`ws://${host}:${ports[8080]}/?room=lobby&user=guest`);
+  socket.onopen = () => socket.send('hello');
+  socket.onclose = () => setTimeout(enterRoom, 20, ports);
+  socket.onmessage = ({ data }) =>
+    console.log(`got ${JSON.parse(data).value} with ${node.tree.getChildren('/present/lobby')?.length} present`);
+}
+
 /** By section of the manual. */
 export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
   'docs/zookeeper/static-members.md#start-three-processes': (ports) => {
@@ -107,6 +116,7 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
     startPeers(ports, [2, 3]).catch(() => {});
   },
   'docs/guides/sessions.md#watch-for-changes': () => keepChanging(node.session),
+  'docs/guides/recipes/topics.md#build-rooms-over-websockets': enterRoom,
   'docs/guides/threads.md#pass-options-with-functions': () =>
     writeFileSync('procedures.js', 'export const procedures = { next: () => {} };'),
   'docs/guides/recipes/locks.md#in-sql': () =>
