@@ -4,6 +4,7 @@ import type { Octets } from '../../base/util/bytes.ts';
 import {
   claimAt,
   isConsumerTicket,
+  isDeadLetter,
   isMapEntry,
   isMarkerOf,
   isPostponedHead,
@@ -49,11 +50,12 @@ const RECORD: Right = { account: 'other', margin: 5 };
 /** Parents are created empty, or with a limit or a counter. */
 const isBlank = (data: Octets | null): boolean => data === null || (data.length <= 20 && /^\d*$/.test(data));
 
-/** Whether a map or a queue needs this write before it can delete an entry, or complete or postpone an element. */
+/** Whether a map or a queue needs this write before it can delete an entry, or complete, postpone or give up an element. */
 export const isNeededToFree = (path: string, data: Octets | null, session: Long, tree: Paths): boolean =>
   isMarkerOf(path, session) ||
   claimAt(path) !== undefined ||
   isPostponedHead(path) ||
+  isDeadLetter(path) ||
   (isBlank(data) && (isStructure(path, tree) || isConsumerTicket(path)));
 
 export const sumOf = (parts: readonly { readonly bytes: number }[]): number =>

@@ -44,6 +44,8 @@ export const queueOfElement = (path: string): string | undefined =>
 export const isPostponedHead = (path: string): boolean =>
   queueOf(path, [QUEUE.entries]) !== undefined && split(path)[1].includes('-due-');
 
+export const isDeadLetter = (path: string): boolean => queueOf(path, [QUEUE.deadLetters]) !== undefined;
+
 /** The paths of a claim's queue and element. Undefined if `path` is not that of a claim. */
 export function claimAt(path: string): { readonly queue: string; readonly element: string } | undefined {
   const queue = queueOf(path, [QUEUE.taken]);
