@@ -1,7 +1,15 @@
 import { MAP_INTERNALS, QUEUE, QUEUE_MARKS } from '../../base/model/recipe-names.ts';
 import { MapLayout } from '../../recipes/map/layout.ts';
 import { taggedElement } from '../../recipes/queues/ids.ts';
-import { entryOf, failuresOf, idsOf, parentsOf, tagsOf } from '../../recipes/queues/layout.ts';
+import {
+  entryOf,
+  failuresOf,
+  idsOf,
+  isRetry,
+  parentOfPostponed,
+  parentsOf,
+  tagsOf,
+} from '../../recipes/queues/layout.ts';
 import { split } from '../../recipes/runtime/znodes/own-znode.ts';
 import { fieldsIn } from '../../recipes/values/records.ts';
 import { childPath, parentPath, textOf, type Znode } from './subtree.ts';
@@ -37,8 +45,11 @@ export function roleOf({ path, data, mode }: Znode): Role | undefined {
   const [recipe, aboveName] = split(above);
   if (aboveName !== QUEUE.marks) return undefined;
   const parents = parentsOf(recipe);
-  if (parent === failuresOf(parents))
-    return entryOf(name) && { kind: 'failure', head: childPath(parents.deadLetters, name), recipe };
+  if (parent === failuresOf(parents)) {
+    const entry = entryOf(name);
+    const directory = entry && isRetry(name) ? parentOfPostponed(parents, entry) : parents.deadLetters;
+    return entry && { kind: 'failure', head: childPath(directory, name), recipe };
+  }
   const isTag = parent === tagsOf(parents);
   const tag = isTag ? name : parent === idsOf(parents) && fieldsIn(textOf(data)).tag;
   const head = typeof tag === 'string' ? taggedElement(parents, tag) : undefined;

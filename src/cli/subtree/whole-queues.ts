@@ -1,7 +1,7 @@
 import { QUEUE } from '../../base/model/recipe-names.ts';
 import { ZabError } from '../../index.ts';
 import { indexPath, tagPath } from '../../recipes/queues/ids.ts';
-import { entryOf, failuresOf, parentsOf, type QueueParents } from '../../recipes/queues/layout.ts';
+import { entryOf, failuresOf, isRetry, parentsOf, type QueueParents } from '../../recipes/queues/layout.ts';
 import { split } from '../../recipes/runtime/znodes/own-znode.ts';
 import { fieldsIn } from '../../recipes/values/records.ts';
 import { type Ensemble, inBatches } from './ensemble.ts';
@@ -62,7 +62,8 @@ async function readElement(ensemble: Ensemble, parents: QueueParents, path: stri
   const [directory, name] = split(path);
   const { id } = fieldsIn(textOf((await read(ensemble, tagPath(parents, path), znodes))?.data ?? null));
   if (typeof id === 'string') await read(ensemble, indexPath(parents, id), znodes);
-  if (directory === parents.deadLetters) await read(ensemble, childPath(failuresOf(parents), name), znodes);
+  if (directory === parents.deadLetters || isRetry(name))
+    await read(ensemble, childPath(failuresOf(parents), name), znodes);
   return (await read(ensemble, path, znodes)) !== undefined;
 }
 

@@ -7,7 +7,7 @@ import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { goneError } from '../locks/hold.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
-import { hasCode, retried, synced } from '../runtime/retry.ts';
+import { hasCode, isRefusal, retried, synced } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
@@ -18,11 +18,19 @@ import type { QueueContext } from './context.ts';
 import { learnTime } from './delays.ts';
 import type { Holder } from './element-writes.ts';
 import { writeElement } from './element-writes.ts';
-import { type Failure, failureRecord, sweepFailures } from './failures.ts';
+import { type Failure, failurePath, sweepFailures } from './failures.ts';
 import { createQueueParent, endGenerations } from './generation.ts';
-import { type Link, link, linkAt, ownLink, unlink } from './ids.ts';
-import { deadLetterName, delayedPrefix, type ElementName, isMissing } from './layout.ts';
-import { arrivals } from './moves.ts';
+import { type Link, linkAt, ownLink, unlink } from './ids.ts';
+import {
+  deadLetterName,
+  delayedPrefix,
+  type ElementName,
+  isMissing,
+  isRetry,
+  parentOfPostponed,
+  postponedName,
+} from './layout.ts';
+import { arrival, arrivals, type MovingElement } from './moves.ts';
 import { payloadOf } from './ordering-keys.ts';
 import { deleteClaim } from './releases.ts';
 
@@ -72,6 +80,8 @@ export class Claim implements Holder {
   successor: SuccessorSlot | undefined;
   readonly #znodes: HeldZnodes;
   #link: Link | undefined;
+  /** The path of the failure record of a retry, unless that has turned out to be missing. */
+  #record: string | undefined;
   readonly #position: number;
   readonly #loss = new LightSignal();
   #isRemoving = false;
@@ -92,6 +102,7 @@ export class Claim implements Holder {
     this.takenPath = childPath(context.parents.taken, entry.name);
     this.callerId = link?.id;
     this.#link = link;
+    this.#record = entry.due > 0 && isRetry(entry.name) ? failurePath(context.parents, entry.name) : undefined;
     this.czxid = element.stat.czxid;
     this.generation = generation;
     const held = [
@@ -202,6 +213,7 @@ export class Claim implements Holder {
     if (code !== 'NO_NODE') return false;
     if (path === this.generation) await this.#createGeneration(signal);
     else if (path === this.path || path === this.takenPath) this.#lose(path, 'deleted');
+    else if (path === this.#record) this.#record = undefined;
     else if (unlink(parents, this.#link, this.path).some((operation) => operation.path === path)) {
       await synced(session, this.path, signal);
       this.#link = ownLink(await linkAt(this.context, this.path, signal), this.czxid);
@@ -210,15 +222,25 @@ export class Claim implements Holder {
   }
 
   /** Makes the element available again after `delay` ms, after the others of its priority, but first of its key. */
-  delay(delay: number, attempts: number): Promise<void> {
-    const { context, data } = this;
-    const { keyPrefix, priority } = this.entry;
-    return this.#move(async (signal) => {
-      await learnTime(context, signal);
-      const name = delayedPrefix(timeOf(context).bound('most'), delay, priority, attempts);
-      const prefix = childPath(keyPrefix === '' ? context.parents.delayed : context.parents.entries, keyPrefix + name);
-      return arrivals(context, [{ from: this.path, prefix, data, id: this.#link }], signal);
-    });
+  async delay(delay: number, attempts: number, why?: Failure): Promise<void> {
+    const { context, entry } = this;
+    const parent = parentOfPostponed(context.parents, entry);
+    try {
+      await this.#move(async (signal) => {
+        await learnTime(context, signal);
+        const now = timeOf(context).bound('most');
+        if (entry.keyPrefix === '' && why === undefined) {
+          const prefix = childPath(parent, delayedPrefix(now, delay, entry.priority, attempts));
+          return arrivals(context, [{ prefix, ...this.#departure }], signal);
+        }
+        const name = postponedName(entry.name, { now, delay, attempts }, why !== undefined);
+        return arrival(context.parents, this.#departure, childPath(parent, name), why);
+      });
+    } catch (error) {
+      // A record that is refused, as for its size or by an ACL, must not prevent the retry.
+      if (why === undefined || !isRefusal(error) || this.lost.aborted) throw error;
+      await this.delay(delay, attempts);
+    }
   }
 
   /** Moves the element to the dead letters with a record of its failure. Resolves to its new name. */
@@ -228,7 +250,7 @@ export class Claim implements Holder {
     name: string = deadLetterName(this.entry, this.token.toString(), this.#position),
   ): Promise<string> {
     try {
-      await this.#move(() => [...this.#deadLetterAs(name), failureRecord(this.context.parents, name, failure)], signal);
+      await this.#move(() => this.#deadLetterAs(name, failure), signal);
     } catch (error) {
       // A dead letter that was imported from another ensemble can have the same zxid in its name.
       if (hasCode(error, 'NODE_EXISTS')) return this.deadLetter(failure, signal, `${name}0`);
@@ -249,14 +271,18 @@ export class Claim implements Holder {
   }
 
   get #deletions(): MultiOperation[] {
-    return [this.path, this.takenPath].map((path) => ({ type: 'delete', path }));
+    const paths = [this.path, this.takenPath];
+    if (this.#record !== undefined) paths.push(this.#record);
+    return paths.map((path) => ({ type: 'delete', path }));
   }
 
-  #deadLetterAs(name: string): MultiOperation[] {
+  get #departure(): MovingElement {
+    return { from: this.path, data: this.data, id: this.#link };
+  }
+
+  #deadLetterAs(name: string, why?: Failure): MultiOperation[] {
     const { parents } = this.context;
-    const path = childPath(parents.deadLetters, name);
-    const links = this.#link === undefined ? [] : link(parents, this.#link, path, this.path);
-    return [{ type: 'create', path, data: this.data }, ...links];
+    return arrival(parents, this.#departure, childPath(parents.deadLetters, name), why);
   }
 
   #move(creates: Creates, signal?: AbortSignal): Promise<void> {

@@ -109,7 +109,7 @@ export async function retryDeadLetters(context: QueueContext, signal: AbortSigna
     for (const batch of await inBatches(context, moves, signal)) await retryBatch(context, batch, signal);
     for (const { name } of page) forgetFailure(context, name);
   }
-  sweepFailures(context).catch(() => {});
+  sweepFailures(context, 0).catch(() => {});
   return entries.length;
 }
 

@@ -9,9 +9,9 @@ import { fieldsIn } from '../values/records.ts';
 import type { QueueContext } from './context.ts';
 import { failuresOf, type QueueParents } from './layout.ts';
 
-/* A dead letter's failure record is a separate znode, so that the element keeps its data. */
+/* The failure record of a dead letter or a retry is a separate znode, so that the element keeps its data. */
 
-/** Why an element is a dead letter. */
+/** Why an element is a dead letter, or waits for a retry. */
 export interface Failure {
   /** The number of attempts that workers started. */
   readonly attempts: number;
@@ -34,19 +34,21 @@ export function failure(attempts: number, error: unknown, stack?: string): Failu
 export const givenUp = (attempts: number, reason: unknown, clock: Clock): Failure =>
   reason === undefined ? { attempts, error: undefined } : failure(attempts, reason, storedStackOf(reason, clock));
 
+export const failurePath = (parents: QueueParents, name: string): string => childPath(failuresOf(parents), name);
+
 export const failureRecord = (parents: QueueParents, name: string, why: Failure): MultiOperation => ({
   type: 'create',
-  path: childPath(failuresOf(parents), name),
+  path: failurePath(parents, name),
   data: JSON.stringify(why),
 });
 
-/** Undefined if the element was dead-lettered without a record, or if the record is corrupt. */
+/** Undefined if the element has no record, or if the record is corrupt. */
 export async function readFailure(
   { session, parents }: QueueContext,
   name: string,
   signal: AbortSignal,
 ): Promise<Failure | undefined> {
-  const record = await dataAt(session, childPath(failuresOf(parents), name), signal);
+  const record = await dataAt(session, failurePath(parents, name), signal);
   return record && parseFailure(record.text());
 }
 
@@ -59,21 +61,22 @@ export function parseFailure(record: string): Failure | undefined {
 
 /** Deletes a record in the background. If that fails, {@link sweepFailures} finds it. */
 export function forgetFailure({ session, parents }: QueueContext, name: string): void {
-  remove(session, childPath(failuresOf(parents), name)).catch(() => {});
+  remove(session, failurePath(parents, name)).catch(() => {});
 }
 
 /**
- * Deletes orphaned records if there are more records than elements. Operators and clients of earlier releases leave
- * them.
+ * Deletes orphaned records if there are more records than the elements can have. Operators and clients of earlier
+ * releases leave them. Any element in the queue can be a retry, and `perElement` keeps sweeps of a long queue rare.
  */
-export async function sweepFailures({ session, parents }: QueueContext): Promise<void> {
+export async function sweepFailures({ session, parents }: QueueContext, perElement = 2): Promise<void> {
   const directory = failuresOf(parents);
-  const paths = [parents.deadLetters, directory, parents.deadLetters];
+  const homes = [parents.deadLetters, parents.entries, parents.delayed];
+  const paths = [parents.deadLetters, directory, ...homes];
   const stats = await retried(session, undefined, () => Promise.all(paths.map((path) => session.exists(path))));
-  const [before, records, after] = stats.map((stat) => stat?.numChildren ?? 0);
-  if (records <= Math.max(before, after)) return;
+  const [before, records, after, entries, delayed] = stats.map((stat) => stat?.numChildren ?? 0);
+  if (records <= Math.max(before, after) + perElement * (entries + delayed)) return;
   // Records first: one that is created between the two lists must not look like an orphan.
   const names = await namesIn(session, directory);
-  const elements = new Set(await namesIn(session, parents.deadLetters));
+  const elements = new Set((await Promise.all(homes.map((home) => namesIn(session, home)))).flat());
   for (const name of names) if (!elements.has(name)) await remove(session, childPath(directory, name));
 }

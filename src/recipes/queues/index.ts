@@ -1,5 +1,7 @@
 export type { DeadLetter } from './dead-letters.ts';
 export type { Delivery } from './delivery.ts';
+export type { OrderingKeyState } from './inspection.ts';
+export type { Intervention } from './interventions.ts';
 export {
   type PutOptions,
   type PutWithIdOptions,

@@ -35,7 +35,7 @@ export const parentsOf = (path: string): QueueParents => ({
   producers: childPath(path, 'producers'),
 });
 
-/** The parent of the dead letters' failure records, which have the same names as the dead letters. */
+/** The parent of the failure records, which have the same names as their elements. */
 export const failuresOf = ({ marks }: QueueParents): string => childPath(marks, QUEUE_MARKS.failures);
 
 /** The parents of the two znodes that link an element and its caller's id. */
@@ -72,8 +72,31 @@ const suffix = (priority: number, attempts: number): string =>
 
 /** The part of an element's name before its sequence number. */
 export const entryPrefix = (priority: number, attempts = 0): string => `entry-${suffix(priority, attempts)}`;
-export const delayedPrefix = (now: number, delay: number, priority: number, attempts = 0): string =>
-  `due-${digits(now + delay, 15)}-${delay}-${suffix(priority, attempts)}`;
+export const delayedPrefix = (now: number, delay: number, priority: number, attempts = 0, mark = ''): string =>
+  `due-${digits(now + delay, 15)}-${mark}${delay}-${suffix(priority, attempts)}`;
+
+/** How an element is postponed. `now` is the ensemble's time. */
+export type Postponement = Readonly<Record<'now' | 'delay' | 'attempts', number>>;
+
+/**
+ * The name of a postponed element that keeps its number from `entries`. That identifies it, and lets the same transaction
+ * create its failure record. A zero before the delay says that it has one. No sequential znode has that zero, so the
+ * name is also unique in `delayed`.
+ */
+export function postponedName(name: string, { now, delay, attempts }: Postponement, hasFailed: boolean): string {
+  const entry = entryOf(name)!;
+  // The name must differ from the current one, even after the time was set back.
+  const start = now + delay === entry.due ? now + 1 : now;
+  const prefix = delayedPrefix(start, delay, entry.priority, attempts, hasFailed ? '0' : '');
+  return entry.keyPrefix + prefix + digits(entry.sequence, 10);
+}
+
+/** Whether the element with this name was postponed with a failure record. */
+export const isRetry = (name: string): boolean => /due-\d{15}-0\d/.test(name);
+
+/** The parent of an element while it is postponed. */
+export const parentOfPostponed = (parents: QueueParents, { keyPrefix }: ElementName): string =>
+  keyPrefix === '' ? parents.delayed : parents.entries;
 
 /**
  * A dead letter is numbered by the zxid of its claim and its position in that transaction, because its record needs the

@@ -21,7 +21,7 @@ import { shutdownNotice } from '../runtime/job.ts';
 import { mayHold } from '../runtime/lease.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { checkRequestSize, roomForValue } from '../runtime/request-size.ts';
-import { retried } from '../runtime/retry.ts';
+import { retried, synced } from '../runtime/retry.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { warn, warnOfException, warnOfUnheard } from '../runtime/warnings.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
@@ -43,6 +43,8 @@ import { type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure, givenUp } from './failures.ts';
 import { inCallOrder } from './id-order.ts';
 import { forLog, namesOf } from './ids.ts';
+import { inspectKey, type OrderingKeyState } from './inspection.ts';
+import { type Intervention, runElementNow, setElementAside } from './interventions.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
 import { storedKey, withHeader } from './ordering-keys.ts';
 import { submitPut } from './producer.ts';
@@ -372,6 +374,33 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     return this.#work(options, retryDeadLetters, WRITE);
   }
 
+  /**
+   * Resolves to the size and the first element of an ordering key, or to undefined if it has no elements. This sees every
+   * completed write. It lists the whole queue, so it is meant for operators and not for each job.
+   */
+  async inspect(orderingKey: string, options?: WaitOptions): Promise<OrderingKeyState | undefined> {
+    const { keyPrefix } = storedKey(orderingKey, this.#path);
+    return this.#work(options, async (context, signal) => {
+      await synced(context.session, this.#path, signal);
+      return inspectKey(context, keyPrefix, signal);
+    });
+  }
+
+  /**
+   * Ends the backoff or the delay of an element, which keeps its attempts. `id` is its own, or else the one that it was
+   * put with. An element without an ordering key gets another id of its own when it is due.
+   */
+  runNow(id: string, options?: WriteOptions): Promise<Intervention> {
+    return this.#writeById(runElementNow, id, options);
+  }
+
+  /** Dead-letters an element that no consumer holds, with its attempts and last error. `id` is as for {@link runNow}. */
+  setAside(id: string, options?: WriteOptions): Promise<Intervention> {
+    const report: Parameters<typeof setElementAside>[3] = (names, { attempts, error = SET_ASIDE }) =>
+      this.emit('deadLetter', { ...names, attempts, error });
+    return this.#writeById((context, _, signal) => setElementAside(context, id, signal, report), id, options);
+  }
+
   /** Counts the elements, as the session's server sees them. */
   counts(options?: WaitOptions): Promise<QueueCounts> {
     return this.#work(options, async ({ session, parents }, signal) => {
@@ -385,10 +414,14 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   }
 
   /** Runs `write` after the session's earlier calls for this id. */
-  async #writeById(write: typeof removeElement, id: string, options: WriteOptions | undefined): Promise<boolean> {
+  async #writeById<R>(
+    write: (context: QueueContext, id: string, signal: AbortSignal) => Promise<R>,
+    id: string,
+    options: WriteOptions | undefined,
+  ): Promise<R> {
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
     return inCallOrder(this.#part, { id, isRemoval: true }, (earlier) => {
-      const inOrder = async (context: QueueContext, signal: AbortSignal): Promise<boolean> => {
+      const inOrder = async (context: QueueContext, signal: AbortSignal): Promise<R> => {
         if (earlier !== undefined) await until(signal, earlier);
         return write(context, id, signal);
       };
@@ -567,6 +600,6 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     return this.#checking.done;
   }
 }
-markWrites(Queue.prototype, 'put', 'putAll', 'tryPut', 'remove', 'retry', 'discard', 'restore');
+markWrites(Queue.prototype, 'put', 'putAll', 'tryPut', 'remove', 'retry', 'discard', 'restore', 'runNow', 'setAside');
 // Taking an element writes its claim.
 markWrites(Queue.prototype, 'take', 'takeAll', 'tryTake', 'run');

@@ -6,6 +6,7 @@ import type { QueueContext } from './context.ts';
 import { writeElement } from './element-writes.ts';
 import { forgetFailure } from './failures.ts';
 import { indexPath, inspectId, unlink } from './ids.ts';
+import { isRetry } from './layout.ts';
 
 /** Removes the element with a caller's id. Resolves to false if there is none, or if a consumer has claimed it. */
 export async function removeElement(context: QueueContext, id: string, signal: AbortSignal): Promise<boolean> {
@@ -23,7 +24,7 @@ export async function removeElement(context: QueueContext, id: string, signal: A
   };
   try {
     const wasThere = await writeElement(context, { key: `id ${id}`, plan }, signal);
-    if (wasThere && directory === parents.deadLetters) forgetFailure(context, name);
+    if (wasThere && (directory === parents.deadLetters || isRetry(name))) forgetFailure(context, name);
     return wasThere;
   } catch (error) {
     if (hasCode(error, 'NODE_EXISTS')) return false;

@@ -19,7 +19,7 @@ import { warn } from '../runtime/warnings.ts';
 import type { Claim } from './claim.ts';
 import type { Consumer } from './consumer.ts';
 import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
-import { type Failure, failure, givenUp } from './failures.ts';
+import { type Failure, failure, givenUp, sweepFailures } from './failures.ts';
 import { refundAttempt } from './refund-writes.ts';
 import { Shortage } from './shortage.ts';
 import { Streak, type StreakPlace, Successor, type SuccessorHost } from './successor.ts';
@@ -96,6 +96,9 @@ const NO_RESULT =
 /** The least wait after a claim or a move was refused for space, in ms. */
 const LEAST_WAIT = 1000;
 
+/** A worker looks for orphaned failure records once in this many retries. */
+const RETRIES_PER_SWEEP = 64;
+
 export class Worker<T> {
   readonly #host: WorkerHost<T>;
   readonly #handler: Handler<T>;
@@ -115,6 +118,7 @@ export class Worker<T> {
   readonly #starting = new SteadyMap<Claim | Successor, true>();
   readonly #shortage: Shortage;
   #streak: Streak | undefined;
+  #retries = 0;
   #wake = (): void => {};
   /** The tail of the chain of final attempts that run one at a time. */
   #suspects: Promise<unknown> = Promise.resolve();
@@ -323,8 +327,11 @@ export class Worker<T> {
     const delay = await delayAfter({ session, clock, path: this.#host.path }, this.#backoff, attempt, error);
     // Even without a delay the element moves to the end, so that it cannot starve the others.
     await delivery.ifHeld(() =>
-      isRefused ? this.#putBack(claim, delivery, delay, error) : delivery.handOn(() => claim.delay(delay, attempt)),
+      isRefused
+        ? this.#putBack(claim, delivery, delay, error)
+        : delivery.handOn(() => claim.delay(delay, attempt, failure(attempt, error))),
     );
+    if (this.#retries++ % RETRIES_PER_SWEEP === 0) sweepFailures(claim.context).catch(() => {});
   }
 
   /** The element moves behind the others, because they might free the space that it needs. */
@@ -335,7 +342,7 @@ export class Worker<T> {
     if (!this.#shortage.isBrief(claim)) warn(source, `space ${path}`, `${path}: ${what}: ${messageOf(error)}`);
     // If the move fails, the release of the claim refunds the attempt.
     claim.isPrepaid = true;
-    return delivery.handOn(() => claim.delay(delay, claim.attempts));
+    return delivery.handOn(() => claim.delay(delay, claim.attempts, failure(claim.attempts, error)));
   }
 
   #park(claim: Claim, error: unknown): void {

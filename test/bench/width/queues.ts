@@ -230,6 +230,34 @@ const ORDERING_KEYS: Case[] = [
   ),
 ];
 
+const OPERATORS: Case[] = [
+  timed('queue.inspect of a stuck ordering key with n', BOTH, 1000, async (stage, n) => {
+    const queue = await ordered(stage, n, 1);
+    await (await queue.take()).release(LATER);
+    return stage.repeat(1, () => queue.inspect('0'));
+  }),
+  timed('queue.inspect of an ordering key with n that no worker has started', BOTH, 1000, async (stage, n) => {
+    const queue = await ordered(stage, n, 1);
+    return stage.repeat(1, () => queue.inspect('0'));
+  }),
+  timed('queue.inspect among n ordering keys', BOTH, 1000, async (stage, n) => {
+    const queue = await ordered(stage, n, n);
+    return stage.repeat(1, (turn) => queue.inspect(`${turn % n}`));
+  }),
+  timed('queue.runNow and a release of the first of n with one ordering key', BOTH, 1000, async (stage, n) => {
+    const queue = await ordered(stage, n, 1, true);
+    await (await queue.take()).release(LATER);
+    return stage.repeat(1, async () => {
+      await queue.runNow('0');
+      await (await queue.take()).release(LATER);
+    });
+  }),
+  timed('queue.setAside of n with one ordering key, each', BOTH, 100, async (stage, n) => {
+    const queue = await ordered(stage, n, 1, true);
+    return stage.once(n, () => all(n, (i) => queue.setAside(`${i}`)));
+  }),
+];
+
 const DEAD_LETTERS: Case[] = [
   timed('queue.deadLetters lists n, each', BOTH, 100, async (stage, n) => {
     const queue = await deadLetters(stage, n);
@@ -253,4 +281,11 @@ const DEAD_LETTERS: Case[] = [
   }),
 ];
 
-export const QUEUES: readonly Case[] = [...PUTS, ...CYCLES, ...WORKERS, ...ORDERING_KEYS, ...DEAD_LETTERS];
+export const QUEUES: readonly Case[] = [
+  ...PUTS,
+  ...CYCLES,
+  ...WORKERS,
+  ...ORDERING_KEYS,
+  ...OPERATORS,
+  ...DEAD_LETTERS,
+];

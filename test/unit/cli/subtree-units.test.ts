@@ -126,6 +126,17 @@ describe('the jobs of a queue', () => {
     expect([await put('brief'), await put('long')]).toEqual([true, false]);
   });
 
+  it('keep the error of a retry', async () => {
+    const [queue, stopping] = [queueAt(session, '/retried'), new AbortController()];
+    await queue.put('bad', { orderingKey: 'k' });
+    const fail = () => Promise.reject(new Error('refused')).finally(() => stopping.abort());
+    await queue.work(fail, { backoff: () => HOUR, signal: stopping.signal });
+    await run('import', await exported('/retried'), address, '/retried2');
+    const copied = await queueAt(session, '/retried2').inspect('k');
+    expect(copied).toEqual(await queue.inspect('k'));
+    expect(copied?.first.error).toBe('refused');
+  });
+
   it('keep the order of their arrival, not of their numbers', async () => {
     await queueAt(session, '/order').put('first', { orderingKey: 'k' });
     const [name] = (await session.getChildren('/order/entries')).children;

@@ -1,7 +1,7 @@
 import { attemptsIn } from '../../../recipes/queues/attempt-count.ts';
-import { parseFailure } from '../../../recipes/queues/failures.ts';
+import { type Failure, failurePath, parseFailure } from '../../../recipes/queues/failures.ts';
 import { tagPath } from '../../../recipes/queues/ids.ts';
-import { entryOf, failuresOf, type QueueParents } from '../../../recipes/queues/layout.ts';
+import { entryOf, isRetry, type QueueParents } from '../../../recipes/queues/layout.ts';
 import { payloadOf } from '../../../recipes/queues/ordering-keys.ts';
 import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { fieldsIn } from '../../../recipes/values/records.ts';
@@ -11,6 +11,9 @@ import type { ElementView } from './views.ts';
 /* What the page shows of one element of a queue. */
 
 const MAX_TEXT = 1000;
+
+const failureOf = (name: string, parents: QueueParents, reader: Reader): Failure | undefined =>
+  parseFailure(reader.data(failurePath(parents, name))?.text() ?? '');
 
 export function elementAt(path: string, parents: QueueParents, reader: Reader): ElementView {
   const [, id] = split(path);
@@ -29,6 +32,7 @@ export function elementAt(path: string, parents: QueueParents, reader: Reader): 
     priority: entry?.priority ?? null,
     due: entry?.due || null,
     since: znode?.stat.ctime ?? null,
+    ...(isRetry(id) && { error: failureOf(id, parents, reader)?.error?.slice(0, MAX_TEXT) ?? null }),
   };
 }
 
@@ -39,7 +43,7 @@ export function jobOf(name: string, parents: QueueParents, reader: Reader): Elem
 }
 
 export function letterOf(name: string, parents: QueueParents, reader: Reader): ElementView {
-  const failure = parseFailure(reader.data(childPath(failuresOf(parents), name))?.text() ?? '');
+  const failure = failureOf(name, parents, reader);
   const element = elementAt(childPath(parents.deadLetters, name), parents, reader);
   return {
     ...element,

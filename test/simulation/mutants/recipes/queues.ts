@@ -16,8 +16,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the next element of its key overtakes the retry',
     rule: 'orderingKeys',
     file: 'src/recipes/queues/claim.ts',
-    find: "keyPrefix === '' ? context.parents.delayed : context.parents.entries, keyPrefix + name",
-    replace: 'context.parents.delayed, name',
+    find: 'childPath(parent, name), why);',
+    replace: 'childPath(context.parents.delayed, name.slice(entry.keyPrefix.length)));',
     seeds: 10,
   },
   {
@@ -133,8 +133,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a put is also ignored while its element is delayed, retried or dead',
     rule: 'ids',
     file: 'src/recipes/queues/moves.ts',
-    find: 'data }, ...link(context.parents, id, path, from)];',
-    replace: 'data }];',
+    find: 'id === undefined ? [] : link(parents, id, path, from);',
+    replace: '[];',
     seeds: 5,
   },
   {

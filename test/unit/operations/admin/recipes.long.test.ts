@@ -123,6 +123,17 @@ describe('a queue', () => {
     );
   });
 
+  test('has the error of an element that waits for a retry', async () => {
+    const { node, recipe } = await start();
+    const [queue, stopping] = [new Queue(node.session, '/retried', { codec: text }), new AbortController()];
+    await queue.on('failed', () => {}).put('bad');
+    const fail = () => Promise.reject(new Error('refused')).finally(() => stopping.abort());
+    await queue.work(fail, { backoff: () => 3_600_000, signal: stopping.signal });
+    expect(await recipe('queue', '/retried')).toMatchObject({
+      lists: { retrying: { items: [{ attempts: 1, error: 'refused' }] } },
+    });
+  });
+
   test('takes the first of the same millisecond as its oldest element, whatever its priority', async () => {
     const { node, recipe } = await start();
     const queue = new Queue(node.session, '/ties', { codec: text });

@@ -299,6 +299,28 @@ it('codecs and handlers run in the context of their own caller', async () => {
   expect(seen.sort()).toEqual(['a x x', 'b y y', 'c z z']);
 });
 
+it('a job has the context of its worker, whichever call or job has made it available', async () => {
+  const storage = new AsyncLocalStorage<string>();
+  const queue = queueOf(await open()).on('failed', () => {});
+  const stop = new AbortController();
+  const seen: string[] = [];
+  const handle = ({ value, done }: Delivery<string>, attempt: number): Promise<void> => {
+    seen.push(`${value} ${storage.getStore()}`);
+    if (value === 'c' && attempt === 1) throw new Error('refused');
+    return storage.run(`job ${value}`, done);
+  };
+  const terms = { concurrency: 2, backoff: () => 3_600_000, signal: stop.signal };
+  const working = storage.run('worker', () => queue.work(handle, terms));
+  await bed.sim.until(() => namesIn('consumers').length === 1);
+  await run(storage.run('producer', () => queue.putAll(['a', 'b', 'c'], { orderingKey: 'k' })));
+  await bed.sim.until(() => namesIn('marks/failures').length === 1);
+  await run(storage.run('operator', () => queue.runNow(namesIn('entries')[0])));
+  await bed.sim.until(() => seen.length === 4);
+  stop.abort();
+  await run(working);
+  expect(seen).toEqual(['a worker', 'b worker', 'c worker', 'c worker']);
+});
+
 describe('a worker in ordinary use', () => {
   it('removes finished elements after its stop, however slow the ensemble is', async () => {
     const queue = queueOf(await open());

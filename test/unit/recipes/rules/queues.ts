@@ -268,7 +268,12 @@ export const orderingKeys: Rule = (options) =>
         turn();
       };
       const terms = { concurrency: CONCURRENCY, attempts: 100, timeout: 55, backoff: () => chance.pick([0, 100]) };
+      const hurry = async (): Promise<void> => {
+        const state = await queue.inspect(`${label} ${chance.below(2)}`);
+        if (state !== undefined) await queue.runNow(state.first.id);
+      };
       await Promise.all([
+        repeat(hurry, () => sleep(chance.between(100, 500))),
         repeat(
           async () => void (await Promise.all([put(), put(), put()])),
           () => sleep(chance.between(300, 1200)),

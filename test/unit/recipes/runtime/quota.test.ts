@@ -58,6 +58,25 @@ test('a queue at its quota of znodes postpones an element with an ordering key',
   expect(await sim.run(queue.run(({ value }) => value))).toBe('0');
 });
 
+test.each(LIMITS)('a queue at %s retries a stuck ordering key, and lets it be released', async (limit) => {
+  const { sim, session, fill } = await withQuota(limit);
+  const queue = new Queue(session, '/app', { codec: text }).on('failed', () => {});
+  const size = await fill(() => queue.put(VALUE, { orderingKey: 'a' }));
+  const { id } = (await sim.run(queue.inspect('a')))!.first;
+  let attempts = 0;
+  const stop = new AbortController();
+  const fail = () => Promise.reject(new Error(`attempt ${++attempts}`));
+  const working = queue.work(fail, { backoff: () => 3_600_000, signal: stop.signal });
+  const isPostponed = (): boolean => sim.node(1).tree.getChildren('/app/taken')?.length === 0;
+  await sim.until(() => attempts === 1 && isPostponed());
+  expect(await sim.run(queue.runNow(id))).toBe('applied');
+  await sim.until(() => attempts === 2);
+  stop.abort();
+  await sim.run(working);
+  expect(await sim.run(queue.setAside(id))).toBe('applied');
+  expect(await sim.run(queue.inspect('a'))).toMatchObject({ size: size - 1 });
+});
+
 test('the data of the bookkeeping has a bounded slack too', async () => {
   const { sim, session, fill } = await withQuota('byteHardLimit=2000');
   await sim.run(session.create('/app/data', 'x'.repeat(2000)));
