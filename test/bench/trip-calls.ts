@@ -93,6 +93,22 @@ const betweenJobs =
     };
   };
 
+/** Times a call on the postponed first element of an ordering key. */
+const onStuckKey =
+  (call: (queue: Queue<string>, id: string) => Promise<unknown>): Prepare =>
+  ({ session, now }) =>
+  async () => {
+    const queue = queueIn(session);
+    await queue.put('x', { orderingKey: 'key' });
+    const job = await queue.take();
+    await job.release({ delay: 60_000 });
+    const from = now();
+    await call(queue, job.id);
+    const to = now();
+    await queue.setAside(job.id);
+    return { from, to };
+  };
+
 const sessionCalls: Record<string, Prepare> = {
   'session.setData': async ({ session }) => {
     await session.set('/raw', '');
@@ -199,6 +215,9 @@ const queueCalls: Record<string, Prepare> = {
       await job.done();
       return { from, to };
     },
+  'queue.inspect': onStuckKey((queue) => queue.inspect('key')),
+  'queue.runNow': onStuckKey((queue, id) => queue.runNow(id)),
+  'queue.setAside': onStuckKey((queue, id) => queue.setAside(id)),
   'a job, from its put elsewhere to its start': ({ session, other, now }) => {
     let started = Promise.withResolvers<number>();
     queueIn(session)

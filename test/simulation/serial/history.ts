@@ -30,6 +30,9 @@ export interface Put {
 export type QueueStep = { readonly on: string } & (
   | ({ readonly op: 'put'; readonly result?: boolean } & Put)
   | { readonly op: 'remove' | 'retry'; readonly id: string; readonly result?: boolean }
+  | { readonly op: 'runNow' | 'setAsideById'; readonly id: string; readonly result?: string }
+  /** `id` is that of the first element, if the call has learnt one. */
+  | { readonly op: 'inspect'; readonly orderingKey: string; readonly size: number; readonly id?: string }
   | { readonly op: 'take'; readonly value: string; readonly hold: string; readonly inOrder: boolean }
   | { readonly op: 'empty' }
   /** `postpone` is a release with a delay. */

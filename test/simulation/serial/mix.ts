@@ -11,7 +11,7 @@ const COUNT = [
   'peekCounts',
 ] as const;
 const VALUE = ['setValue', 'updateValue', 'trySetValue', 'getValue', 'add', 'getCount'] as const;
-const QUEUE = ['put', 'putAll', 'remove', 'retry', 'consume'] as const;
+const QUEUE = ['put', 'putAll', 'remove', 'retry', 'intervene', 'inspect', 'consume'] as const;
 const LATE = ['lateWork', 'setZnode'] as const;
 const ACTIONS = [...MAP, ...COUNT, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock', 'inJob', ...LATE] as const;
 const TRAITS = [
@@ -153,6 +153,14 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
     traits: { orderingKey: 1, id: 0.5, timeout: 0.1, abort: 0.05, txDone: 0.3, txPut: 0.3 },
     queues: 1,
     ids: 4,
+  },
+  operators: {
+    actions: ['put', 'put', 'retry', 'intervene', 'intervene', 'intervene', 'inspect', 'consume', 'consume'],
+    traits: { orderingKey: 0.9, id: 1, timeout: 0.05 },
+    keys: 1,
+    queues: 1,
+    ids: 3,
+    consumers: 'competing',
   },
   'ending workers': {
     actions: ['put', 'put', 'retry', 'consume', 'consume'],

@@ -82,6 +82,15 @@ const appended = (state: State, element: Element): State => ({
 const headOf = (elements: readonly Element[], key: string | undefined): Element | undefined =>
   elements.find(({ orderingKey, stage }) => orderingKey === key && (stage === 'started' || stage === 'postponed'));
 
+/** The elements of an ordering key that can be its first. */
+function possibleHeads(elements: readonly Element[], key: string, call: Call): Element[] {
+  const own = elements.filter(({ orderingKey, stage }) => orderingKey === key && stage !== 'dead');
+  const head = headOf(own, key);
+  return head
+    ? [head]
+    : own.filter((one, at) => !own.some((other, i) => i !== at && goesFirst(other, one, i < at, call)));
+}
+
 const isBlocked = (head: Element | undefined): boolean => head?.hold !== undefined || head?.stage === 'postponed';
 
 const withLosses = (state: State, key: string, losses: Record<string, Since>): State => ({
@@ -166,6 +175,16 @@ function applyToQueue(state: State, step: QueueStep, call: Call): State | false 
       if (letter === undefined) return step.result !== true && state;
       return step.result !== false && appended(replaced(state, letter), { ...letter, call, stage: undefined });
     }
+    case 'runNow':
+    case 'setAsideById':
+      return intervene(state, elements, step, call);
+    case 'inspect': {
+      const size = elements.filter(
+        ({ orderingKey, stage }) => orderingKey === step.orderingKey && stage !== 'dead',
+      ).length;
+      const heads = possibleHeads(elements, step.orderingKey, call);
+      return size === step.size && (step.id === undefined || heads.some(({ id }) => id === step.id)) && state;
+    }
     case 'drained': {
       const values = unheld.map(({ value }) => value);
       return free.length === 0 && `${values.sort()}` === `${step.values.toSorted()}` && state;
@@ -206,6 +225,25 @@ function applyToQueue(state: State, step: QueueStep, call: Call): State | false 
     case 'release':
       return held === undefined ? state : replaced(state, held, { ...held, hold: undefined });
   }
+}
+
+function intervene(
+  state: State,
+  elements: readonly Element[],
+  step: Extract<QueueStep, { op: 'runNow' | 'setAsideById' }>,
+  call: Call,
+): State | false {
+  const element = elements.find(({ id }) => id === step.id);
+  const gives = (result: string): boolean => (step.result ?? result) === result;
+  if (element === undefined) return gives('missing') && state;
+  if (element.stage === 'dead') return gives('dead') && state;
+  if (element.hold !== undefined) return gives('running') && state;
+  if (step.op === 'setAsideById') return gives('applied') && replaced(state, element, { ...element, stage: 'dead' });
+  if (element.orderingKey === undefined) return gives('applied') && state;
+  const heads = possibleHeads(elements, element.orderingKey, call);
+  if (step.result === 'blocked') return heads.some((head) => head !== element) && state;
+  if (step.result === undefined && element.stage === undefined) return state;
+  return gives('applied') && heads.includes(element) && replaced(state, element, { ...element, stage: 'started' });
 }
 
 /** Whether `take` must prefer `a` to `b`. Overlapping puts can arrive in either order, unless they share a lane. */

@@ -44,6 +44,29 @@ export function retry(caller: Caller): Promise<Call> {
   });
 }
 
+export async function intervene(caller: Caller): Promise<void> {
+  // These calls too would notice the claim of a take that has timed out.
+  if (caller.stage.mix.consumers === 'impatient') return;
+  const [{ queue, on }, id] = [drawQueue(caller), drawId(caller)];
+  const [method, op] = caller.chance.pick([
+    ['runNow', 'runNow'],
+    ['setAside', 'setAsideById'],
+  ] as const);
+  await caller.write(`queue.${method}`, `${on}${id}`, async ({ options, might }) => {
+    might([{ op, on, id }]);
+    return [{ op, on, id, result: await queue[method](id, options) }];
+  });
+}
+
+export async function inspect(caller: Caller): Promise<void> {
+  const [{ queue, on }, { orderingKey }] = [drawQueue(caller), drawOrderingKey(caller)];
+  if (orderingKey === undefined || caller.stage.mix.endsSessions) return;
+  await caller.call('queue.inspect', async () => {
+    const state = await queue.inspect(orderingKey);
+    return [{ op: 'inspect', on, orderingKey, size: state?.size ?? 0, id: state?.first.callerId }];
+  });
+}
+
 /** Takes elements and ends their deliveries. A single consumer syncs first, so that its view counts. */
 export async function consume(caller: Caller): Promise<void> {
   if (!caller.mayConsume) return;
