@@ -35,6 +35,23 @@ export const SURROUNDINGS: Readonly<Record<string, Surroundings>> = {
     after: "await (await createEnsembleNode({ dataDir: './data', thread })).session.call('next');",
   },
   'docs/guides/client.md#open-the-port': { before: CREATE },
+  'docs/guides/recipes/queues.md#continue-a-trace-in-a-job': {
+    before: `import assert from 'node:assert/strict';
+      import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
+      import { W3CTraceContextPropagator } from '@opentelemetry/core';
+      import { TracerProvider } from '@opentelemetry/sdk-trace';
+      const [parents, stopping] = [[], new AbortController()];
+      const onEnd = (span) => span.name === 'mail' && parents.push(span.parentSpanContext?.spanId) === 3 && stopping.abort();
+      context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+      propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+      trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [{ onStart() {}, onEnd }] }));`,
+    after: `const working = tracer.startActiveSpan('start', () => mails.work(handle, { signal: stopping.signal }));
+      const request = (to) => tracer.startActiveSpan('request', (span) => send(to).then(() => span.spanContext().spanId));
+      const requests = await Promise.all([request('ada'), request('grace')]);
+      await tracer.startActiveSpan('untraced put', () => mails.put({ to: 'edsger' }));
+      await working;
+      assert.deepEqual(parents, [...requests, undefined]);`,
+  },
   'docs/guides/client.md#reach-a-fleet': {
     before: `import { connect, createEnsembleNode } from 'zab-ensemble';
       const secret = process.env.ZAB_CLIENT_SECRET;

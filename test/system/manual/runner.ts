@@ -25,7 +25,7 @@ const STAND_INS: readonly (readonly [RegExp, string])[] = [
   [/\b(?:shop\.internal|app\d|zk\d):2181/g, '127.0.0.1:2181'],
 ];
 /** The installed packages that examples import. */
-const PACKAGES = ['pino', 'prom-client', 'underscore', 'ws', 'zod'];
+const PACKAGES = ['@opentelemetry', 'pino', 'prom-client', 'underscore', 'ws', 'zod'];
 const TIMEOUT = 120_000;
 
 const fromRoot = (path: string): string => join(import.meta.dirname, `../../../${path}`);
