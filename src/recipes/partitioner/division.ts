@@ -15,6 +15,7 @@ import { recordCodec } from '../values/records.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { divide, type Plan } from './divide.ts';
 import { ItemWorks, type Work } from './item-works.ts';
+import { Newcomers } from './newcomers.ts';
 
 /** A participating process. */
 export interface Participant {
@@ -81,6 +82,8 @@ export class ItemDivision {
       fail,
     );
     await using group = new Group(source, this.#membersPath, { clock });
+    const newcomers = new Newcomers(name, clock);
+    group.on('change', newcomers.changed);
     await using plan = await this.#plan.follow({ signal });
     const member = group.join(name, id);
     const reassign = (): void => {
@@ -94,7 +97,9 @@ export class ItemDivision {
       reassign();
       await until(
         signal,
-        (planning = election(this.plannerPath).lead((term) => this.#divide(group, plan, term.signal), { signal })),
+        (planning = election(this.plannerPath).lead((term) => this.#divide(group, plan, newcomers, term.signal), {
+          signal,
+        })),
       );
     } finally {
       plan.off('change', reassign);
@@ -110,27 +115,25 @@ export class ItemDivision {
   }
 
   /** Keeps the plan balanced for the current members. One process at a time runs this. */
-  async #divide(group: Group, plan: LiveValue<Plan>, signal: AbortSignal): Promise<never> {
+  async #divide(group: Group, plan: LiveValue<Plan>, newcomers: Newcomers, signal: AbortSignal): Promise<never> {
     for (;;) {
       const members = await group.when(() => true, { signal });
       const seen = plan.current;
-      const next = divide(
-        this.#items,
-        members.map(({ id }) => id),
-        seen.value,
-      );
+      const { admitted, after } = newcomers.admit(members, seen.value);
+      const next = divide(this.#items, admitted, seen.value);
       const isRight = next === seen.value;
       // The plan is not the write of a job that has started the partitioner.
       if (!isRight) await detached(() => this.#plan.trySet(next, seen.version, { signal })).catch(unlessUnknown);
-      if (plan.current === seen && group.members === members) await this.#change(group, plan, isRight, signal);
+      if (plan.current === seen && group.members === members)
+        await this.#change(group, plan, isRight ? after : RETRY, signal);
     }
   }
 
-  /** Resolves when the members or the plan change, or after a delay if the plan is out of date. */
-  #change(group: Group, plan: LiveValue<Plan>, isRight: boolean, signal: AbortSignal): Promise<void> {
+  /** Resolves when the members or the plan change, or `after` so many ms, which can be Infinity. */
+  #change(group: Group, plan: LiveValue<Plan>, after: number, signal: AbortSignal): Promise<void> {
     return abortable<void>(signal, (resolve) => {
       const changed = (): void => resolve();
-      const timer = isRight ? null : this.#clock.setTimer(RETRY, changed);
+      const timer = Number.isFinite(after) ? this.#clock.setTimer(after, changed) : null;
       group.on('change', changed);
       plan.on('change', changed);
       return () => {

@@ -51,7 +51,7 @@ const LOCK_BUDGET = 768 * 1024;
 /**
  * Partitions items, such as database shards, among worker processes. Each item has one owner at a time, and the
  * processes' item counts differ by at most one. When a process joins or leaves, rebalancing moves as few items as
- * possible.
+ * possible. A process that joins within a minute after another has left waits up to 15 s for the items of the next one.
  *
  * A list that is too long for one lock per item (about 9,000 short names) is hashed into 1024 slots, which are locked
  * and partitioned in the same way.

@@ -44,6 +44,15 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 5,
   },
   {
+    name: 'partitioner: a newcomer waits for ever',
+    why: 'no further process need leave',
+    rule: 'partitioner',
+    file: division,
+    find: 'isRight ? after : RETRY',
+    replace: 'isRight ? Infinity : RETRY',
+    seeds: 10,
+  },
+  {
     name: 'schedule: a time that was done is due again',
     why: 'a job starts at most once for each time',
     rule: 'schedule',
