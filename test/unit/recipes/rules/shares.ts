@@ -70,6 +70,8 @@ export const partitioner: Rule = (options) =>
           });
           mine.add(item);
           while (!signal.aborted) await sleep(20);
+          // The item can come back while its work is ending.
+          await sleep(chance.pick([0, 2000]));
           mine.delete(item);
         };
         const told = new Map<string, string | undefined>();
