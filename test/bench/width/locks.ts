@@ -6,9 +6,11 @@ import {
   Election,
   Lock,
   MultiLock,
+  Partitioner,
   ReadWriteLock,
   Semaphore,
 } from 'zab-ensemble/recipes';
+import { eventually } from '../../support/waiting.ts';
 import { BOTH, type Case, NODE, SESSIONS, timed } from './case.ts';
 import { all, nothing, range, untilChildren } from './shapes.ts';
 
@@ -87,4 +89,12 @@ const BARRIERS: Case[] = [
   ),
 ];
 
-export const LOCKS: readonly Case[] = [...CONTENTION, ...HOLDS, ...BARRIERS];
+const OWNERS: Case = timed('Partitioner.ownerOf among n items', SESSIONS, 100, async (stage, n) => {
+  const [{ session, path, signal }, items] = [stage, range(n).map(String)];
+  const partitioner = new Partitioner(session, path, items);
+  stage.background(partitioner.run(nothing, { signal }));
+  await eventually('the owners', () => items.every((item) => partitioner.ownerOf(item)));
+  return stage.read((i) => partitioner.ownerOf(items[i % n]));
+});
+
+export const LOCKS: readonly Case[] = [...CONTENTION, ...HOLDS, ...BARRIERS, OWNERS];

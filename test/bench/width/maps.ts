@@ -104,6 +104,20 @@ const KEYS: Case[] = [
     const map = await filledMap(stage, n);
     return stage.repeat(1, (turn) => map.trySet('key-0', turn, map.versionOf('key-0')).then(() => map.sync()));
   }),
+  timed('map.when on n keys until each is set, each', SESSIONS, 1000, async (stage, n) => {
+    const map = await openMap(stage, int);
+    return stage.repeat(n, async (turn) => {
+      const waits = all(n, (i) => map.when(`key-${i}`, (value) => value === turn, { timeout: 60_000 }));
+      await map.sync();
+      await Promise.all([waits, inBatches(n, (i) => map.set(`key-${i}`, turn))]);
+    });
+  }),
+  timed('map.set beside n waits for other keys', NODE, 1000, async (stage, n) => {
+    const [map, { signal }] = [await openMap(stage, int), stage];
+    stage.background(all(n, (i) => map.when(`key-${i}`, () => false, { signal }).catch(nothing)));
+    await map.sync();
+    return stage.repeat(100, (turn) => all(100, (i) => map.set(`other-${i}`, turn)));
+  }),
   timed('map.set with ttl among n such keys', SESSIONS, 1000, async (stage, n) => {
     const map = await openMap(stage, int);
     await inBatches(n, (i) => map.set(`key-${i}`, i, HOUR));
