@@ -27,7 +27,7 @@ const fleet = SINGLE === '1' ? {} : { name: 'flags', discover, secret, zone, ens
 // As process 1 of a container, Node.js ignores a signal without a handler, and the start can wait for long.
 let stop = (): unknown => process.exit();
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => stop());
-const node = await createEnsembleNode({ ...fleet, dataDir, prometheus, maxSessionTimeout: 5000, logger: lineLogger() });
+const node = await createEnsembleNode({ ...fleet, dataDir, prometheus, sessionTimeout: 5000, logger: lineLogger() });
 
 const handle = await openFlags(node, console);
 

@@ -10,7 +10,7 @@ const options: ExploreOptions = {
   fleet: true,
   seeds: Number(process.env.SEEDS ?? 1),
   simulateGlobals: true,
-  simulation: { ensemble: { maxSessionTimeout: 5000 } },
+  simulation: { ensemble: { sessionTimeout: 5000 } },
   scenario: async (sim, { duration, calm }) => {
     const instances = new Map<number, Send>();
     const stored = new Set<string>();

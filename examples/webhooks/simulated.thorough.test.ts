@@ -13,7 +13,7 @@ test('each tenant gets all of its events, and first gets each in order', async (
     fleet: true,
     seeds: Number(process.env.SEEDS ?? 1),
     simulateGlobals: true,
-    simulation: { ensemble: { maxSessionTimeout: 5000 } },
+    simulation: { ensemble: { sessionTimeout: 5000 } },
     scenario: async (sim, { duration, calm }) => {
       const published = Object.fromEntries(TENANTS.map((tenant) => [tenant, 0]));
       const accepted = Object.fromEntries(TENANTS.map((tenant) => [tenant, new Set<number>()]));

@@ -143,6 +143,7 @@ const valueCalls: Record<string, Prepare> = {
   'map.increment with ttl': onMap((map) => map.increment('key', 1, { ttl: 600_000, keepTtl: true })),
   'map.transaction': onMap((map) => map.transaction((tx) => tx.set('to', (tx.get('to') ?? tx.get('from') ?? 0) + 1))),
   'map.sync': onMap((map) => map.sync()),
+  'map.when that holds': onMap((map) => map.when('key', () => true)),
   'Counter.add':
     ({ session }) =>
     () =>

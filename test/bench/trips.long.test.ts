@@ -21,6 +21,7 @@ const COUNTS: Record<string, readonly string[]> = {
   'map.increment with ttl': [...ONE_WRITE, '6 + 1'],
   'map.transaction': [...ONE_WRITE, '8 + 1'],
   'map.sync': [...SYNC, '4 + 0'],
+  'map.when that holds': [...SYNC, '4 + 0'],
   'Counter.add': [...ONE_WRITE, '6 + 1'],
   'SharedValue.update': [...ONE_WRITE, '6 + 1'],
   'CountdownLatch.countDown': [...ONE_WRITE, '6 + 1'],
