@@ -76,6 +76,8 @@ export interface LearnerExtension extends HandshakeFields {
   readonly committed?: string;
   /** Whether it has the fingerprint of `last`. */
   readonly canVerify?: boolean;
+  /** The oldest entry whose fingerprint it has. It can truncate its log to that or a later one. */
+  readonly oldest?: string;
   /** The epoch in which its tree's digest differed from the leader's. */
   readonly mismatchEpoch?: number;
   /** The free space of its volume, in bytes. */

@@ -39,6 +39,14 @@ import { LoggedConfigs } from './logged-configs.ts';
 
 const MAX_EPOCH_CHANGES = 1000;
 
+/** The entries on both sides of a boundary between epochs. */
+interface EpochChange {
+  readonly last: Long;
+  readonly first: Long;
+  /** The fingerprint of `last`. */
+  readonly fingerprint: string | undefined;
+}
+
 export class History {
   acceptedEpoch = 0;
   currentEpoch = 0;
@@ -78,8 +86,8 @@ export class History {
   #recentBase: Long = ZXID_NONE;
   /** The entry at `#recentBase` or its fingerprint. A snapshot on disk has neither. */
   #baseEntry: LogEntry | string | undefined;
-  /** The epoch boundaries in the history before `recent`: the entries on both sides of each. */
-  readonly #epochChanges = new Fifo<readonly [last: Long, first: Long]>();
+  /** The epoch boundaries in the history before `recent`. */
+  readonly #epochChanges = new Fifo<EpochChange>();
   #promisedEpoch = 0;
 
   constructor(
@@ -189,6 +197,11 @@ export class History {
     return this.#recentBase;
   }
 
+  /** The oldest entry in memory that has a fingerprint. So has every later one. */
+  get oldestVerifiable(): Long | undefined {
+    return this.#baseEntry === undefined ? (this.#recent.peek() ?? this.tail.peek())?.zxid : this.#recentBase;
+  }
+
   /** Whether `zxid` is an entry in memory, or the position right before the first one. */
   knows(zxid: Long): boolean {
     return zxidEquals(zxid, this.#recentBase) || this.#find(zxid) !== undefined;
@@ -196,20 +209,35 @@ export class History {
 
   /** Whether this history is known to have no entry with this zxid. */
   lacks(zxid: Long): boolean {
-    if (compareZxid(zxid, this.#recentBase) >= 0) return !this.knows(zxid);
-    return [...this.#epochChanges].some(([last, first]) => compareZxid(zxid, last) > 0 && compareZxid(zxid, first) < 0);
+    return this.forkOf(zxid) !== undefined;
   }
 
-  /** The fingerprint of the entry with this zxid, if it is in memory. */
+  /** If this history is known to have no entry with this zxid, its last position before it. */
+  forkOf(zxid: Long): Long | undefined {
+    if (compareZxid(zxid, this.#recentBase) < 0) {
+      const change = [...this.#epochChanges].findLast(({ last }) => compareZxid(last, zxid) < 0);
+      return change !== undefined && compareZxid(zxid, change.first) < 0 ? change.last : undefined;
+    }
+    return this.knows(zxid) ? undefined : (this.#lastUpTo(zxid)?.zxid ?? this.#recentBase);
+  }
+
+  /** The fingerprint of the entry with this zxid, if it is in memory or has ended an epoch. */
   fingerprintAt(zxid: Long): string | undefined {
+    if (compareZxid(zxid, this.#recentBase) < 0)
+      return [...this.#epochChanges].find(({ last }) => zxidEquals(last, zxid))?.fingerprint;
     const entry = zxidEquals(zxid, this.#recentBase) ? this.#baseEntry : this.#find(zxid);
     return typeof entry === 'object' ? fingerprintOf(entry) : entry;
   }
 
   #find(zxid: Long): LogEntry | undefined {
-    for (const list of [this.#recent, this.tail]) {
+    const entry = this.#lastUpTo(zxid);
+    return entry !== undefined && zxidEquals(entry.zxid, zxid) ? entry : undefined;
+  }
+
+  #lastUpTo(zxid: Long): LogEntry | undefined {
+    for (const list of [this.tail, this.#recent]) {
       const at = firstAfter(list, zxid) - 1;
-      if (at >= 0 && zxidEquals(list.at(at).zxid, zxid)) return list.at(at);
+      if (at >= 0) return list.at(at);
     }
     return undefined;
   }
@@ -236,12 +264,14 @@ export class History {
   }
 
   #forgetOldest(): void {
-    this.#baseEntry = this.#recent.shift() as LogEntry;
-    const { zxid, bytes } = this.#baseEntry;
-    this.#recentBytes -= bytes.length;
-    if (zxid.high !== this.#recentBase.high) this.#epochChanges.push([this.#recentBase, zxid]);
+    const entry = this.#recent.shift() as LogEntry;
+    const last = this.#recentBase;
+    this.#recentBytes -= entry.bytes.length;
+    if (entry.zxid.high !== last.high)
+      this.#epochChanges.push({ last, first: entry.zxid, fingerprint: this.fingerprintAt(last) });
     if (this.#epochChanges.length > MAX_EPOCH_CHANGES) this.#epochChanges.shift();
-    this.#recentBase = zxid;
+    this.#baseEntry = entry;
+    this.#recentBase = entry.zxid;
   }
 }
 

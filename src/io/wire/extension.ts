@@ -58,6 +58,7 @@ const LEARNER: Fields<LearnerExtension> = {
   previous: isPrintable,
   committed: isPrintable,
   canVerify: isFlag,
+  oldest: isPrintable,
   mismatchEpoch: isUint32,
   free: isCount,
   clock: Number.isFinite,

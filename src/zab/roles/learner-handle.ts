@@ -15,6 +15,7 @@ import {
 import type { LinkToken, Outbox } from '../outbox.ts';
 import type { QuorumRules, VoterSet } from '../quorum.ts';
 import { PROGRESS } from '../sync/progress.ts';
+import type { Difference } from '../sync/sync-plan.ts';
 import { SyncBacklog, sizeOf } from './sync-backlog.ts';
 
 /**
@@ -65,8 +66,8 @@ export class LearnerHandle {
   lastRequested: Long = ZXID_NONE;
   /** Counter in this epoch up to which `acked` has been counted. */
   counted = 0;
-  /** While the log is being read for it: the end of its synchronisation, and the part that comes from memory. */
-  logSync: { readonly upTo: Long; readonly memoryFrom: Long; readonly memory: readonly LogEntry[] } | null = null;
+  /** While the log is being read for it: what it lacks, and the part of that which comes from memory. */
+  logSync: (Difference & { readonly memoryFrom: Long; readonly memory: readonly LogEntry[] }) | null = null;
   /** When the learner's synchronisation began, monotonic ms. */
   syncingSince = Number.POSITIVE_INFINITY;
   /** Until the learner is active: the deadline for its next progress. Monotonic ms. */

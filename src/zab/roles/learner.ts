@@ -69,7 +69,7 @@ interface ReceivedSnapshot {
 
 /** The extension that a learner sends with FOLLOWERINFO or OBSERVERINFO. */
 function describeHistory({ history, identity }: ZabContext): LearnerExtension {
-  const { lastLogged, beforeLast, knownCommitted } = history;
+  const { lastLogged, beforeLast, knownCommitted, oldestVerifiable } = history;
   return {
     ...identity.announcement,
     storesIdentity: identity.isStorable,
@@ -83,6 +83,7 @@ function describeHistory({ history, identity }: ZabContext): LearnerExtension {
     previous: beforeLast && zxidHex(beforeLast),
     committed: knownCommitted && zxidHex(knownCommitted),
     canVerify: history.fingerprintAt(lastLogged) !== undefined,
+    oldest: oldestVerifiable && zxidHex(oldestVerifiable),
     mismatchEpoch: history.mismatchEpoch,
   };
 }
@@ -495,8 +496,8 @@ export abstract class Learner {
   }
 
   /**
-   * Handles DIFF, TRUNC or SNAP. `upTo` is the end of the leader's committed history. Returns false if the packet is
-   * out of order.
+   * Handles DIFF, TRUNC or SNAP. The leader's history is committed at least up to `upTo`. Returns false if the packet
+   * is out of order.
    */
   #beginSync(upTo: Long): boolean {
     if (this.#phase !== 'discovery') {

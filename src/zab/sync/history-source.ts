@@ -78,7 +78,7 @@ export class HistorySource {
       return this.#drop(handle, `unexpected packet type ${m.type}`);
     handle.phase = 'epochAcked';
     handle.lastZxid = m.zxid;
-    this.#sync.start(handle, planSync(history, history.lastLogged, m.zxid));
+    this.#sync.start(handle, planSync(history, history.lastLogged, m.zxid, handle.extension));
   }
 
   closed(link: LinkToken): void {

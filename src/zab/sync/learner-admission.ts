@@ -88,11 +88,10 @@ export class LearnerAdmission {
     // A snapshot is installed atomically. After half of a DIFF a crash would leave a voter that
     // seems merely to lag.
     if (isEmptyVoter(this.ctx, handle) && !zxidEquals(lastZxid, upTo)) return { kind: 'snap', upTo };
-    const plan = planSync(history, upTo, lastZxid);
+    const plan = planSync(history, upTo, lastZxid, extension);
     // A common point that cannot be verified is not trusted, unless service waits for this learner.
-    if (!this.leader.serving || extension === undefined || lastZxid.isZero()) return plan;
-    const evidence =
-      plan.kind === 'disk' ? extension.previous : history.fingerprintAt(plan.kind === 'trunc' ? upTo : lastZxid);
+    if (plan.kind === 'snap' || !this.leader.serving || extension === undefined || lastZxid.isZero()) return plan;
+    const evidence = history.fingerprintAt(plan.from) ?? (plan.kind === 'disk' ? extension.previous : undefined);
     return evidence !== undefined && extension.canVerify === true ? plan : { kind: 'snap', upTo };
   }
 }

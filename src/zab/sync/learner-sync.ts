@@ -8,13 +8,13 @@ import type { LeaderExtension } from '../extension.ts';
 import { Packet, type QuorumMessage } from '../messages.ts';
 import type { ReadLog } from '../outbox.ts';
 import type { LearnerHandle } from '../roles/learner-handle.ts';
-import type { SyncPlan } from './sync-plan.ts';
+import type { Difference, SyncPlan } from './sync-plan.ts';
 
 /*
  * The leader's side of a synchronisation, which makes a learner's history equal to the leader's
  * (docs/internals/protocol/quorum-port.md#joining). It executes a *plan* from sync-plan.ts: DIFF sends the entries that
- * the learner lacks, TRUNC removes those that only the learner has, and SNAP sends the whole tree. NEWLEADER ends the
- * transfer, and UPTODATE lets the learner serve. This class only sends; the leader counts the ACKs.
+ * the learner lacks, TRUNC does so after removing those that only the learner has, and SNAP sends the whole tree.
+ * NEWLEADER ends the transfer, and UPTODATE lets the learner serve. This class only sends; the leader counts the ACKs.
  *
  * An established leader keeps committing during a transfer. While a snapshot is streamed or the log is read, the
  * learner's handle *holds* new proposals and commits in a *backlog*, which is then sent in slices.
@@ -70,16 +70,20 @@ export class LearnerSync {
     const { upTo } = plan;
     assert(handle.phase === 'epochAcked', 'learner synchronisation started out of order');
     assert(compareZxid(upTo, history.lastLogged) <= 0, 'learner synchronisation extends beyond the log');
+    const how = plan.kind === 'snap' || zxidEquals(plan.from, handle.lastZxid) ? plan.kind.toUpperCase() : 'TRUNC';
     out.log(
       'info',
-      `synchronising server ${handle.serverId} from ${formatZxid(handle.lastZxid)} by ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`,
+      `synchronising server ${handle.serverId} from ${formatZxid(handle.lastZxid)} by ${how} to ${formatZxid(upTo)}`,
     );
     handle.phase = 'syncing';
     handle.syncingSince = this.#ctx.now;
     if (plan.kind === 'snap') return this.#snap(handle);
+    const { from } = plan;
+    const fingerprint = history.fingerprintAt(from);
     if (plan.kind === 'disk') {
-      handle.logSync = { upTo, memoryFrom: plan.memoryFrom, memory: history.entriesAfter(plan.memoryFrom, upTo) };
-      const after = parseZxidHex(handle.extension?.previous ?? '') ?? handle.lastZxid;
+      handle.logSync = { ...plan, fingerprint, memory: history.entriesAfter(plan.memoryFrom, upTo) };
+      // Without a fingerprint, the entry at `from` is read too.
+      const after = fingerprint === undefined ? (parseZxidHex(handle.extension?.previous ?? '') ?? from) : from;
       const failed = this.#unfinished.get(handle.serverId);
       this.#unfinished.set(handle.serverId, failed === 'log' ? 'log twice' : 'log');
       out.act({ kind: 'readLog', link: handle.link, after, upTo: plan.memoryFrom, failed });
@@ -87,15 +91,7 @@ export class LearnerSync {
       this.#forwardOutstanding(handle);
       return;
     }
-    if (plan.kind === 'trunc') {
-      out.act({ kind: 'sentDiff' });
-      out.send(handle.link, {
-        type: Packet.TRUNC,
-        zxid: upTo,
-        ...this.#host.extend(handle, { fingerprint: history.fingerprintAt(upTo) }),
-      });
-    } else
-      this.#diff(handle, upTo, history.fingerprintAt(handle.lastZxid), history.entriesAfter(handle.lastZxid, upTo));
+    this.#diff(handle, { from, upTo, fingerprint }, history.entriesAfter(from, upTo));
     this.#forwardOutstanding(handle);
     this.sendSlice(handle);
   }
@@ -111,16 +107,16 @@ export class LearnerSync {
   /** Continues a `disk` plan with the entries read from the log, or falls back to a snapshot. */
   logRead(handle: LearnerHandle, entries: LogRange | null): void {
     if (handle.logSync === null) return;
-    const { upTo, memoryFrom, memory } = handle.logSync;
+    const { from, upTo, memoryFrom, memory } = handle.logSync;
+    let { fingerprint } = handle.logSync;
     handle.logSync = null;
     if (entries === null || !zxidEquals(entries.last, memoryFrom)) return this.#snap(handle);
-    let fingerprint: string | undefined;
-    if (handle.extension?.previous !== undefined) {
+    if (fingerprint === undefined && handle.extension?.previous !== undefined) {
       const { first } = entries;
-      if (first === undefined || !zxidEquals(first.zxid, handle.lastZxid)) return this.#snap(handle);
+      if (first === undefined || !zxidEquals(first.zxid, from)) return this.#snap(handle);
       fingerprint = fingerprintOf(first);
     }
-    this.#diff(handle, upTo, fingerprint, entries, memory);
+    this.#diff(handle, { from, upTo, fingerprint }, entries, memory);
     this.sendSlice(handle);
   }
 
@@ -130,16 +126,13 @@ export class LearnerSync {
     this.sendSlice(handle);
   }
 
-  #diff(
-    handle: LearnerHandle,
-    upTo: Long,
-    fingerprint: string | undefined,
-    ...parts: Iterable<LogEntry | null>[]
-  ): void {
+  #diff(handle: LearnerHandle, { from, upTo, fingerprint }: Difference, ...parts: Iterable<LogEntry | null>[]): void {
     const { out } = this.#ctx;
     out.act({ kind: 'sentDiff' });
-    out.send(handle.link, { type: Packet.DIFF, zxid: upTo, ...this.#host.extend(handle, { fingerprint }) });
-    handle.release(asCommitted(handle.lastZxid, ...parts));
+    const hasTail = !zxidEquals(from, handle.lastZxid);
+    const packet = hasTail ? { type: Packet.TRUNC, zxid: from } : { type: Packet.DIFF, zxid: upTo };
+    out.send(handle.link, { ...packet, ...this.#host.extend(handle, { fingerprint }) });
+    handle.release(asCommitted(from, ...parts));
   }
 
   /** Sends a slice of the learner's backlog. NEWLEADER follows the last slice of a synchronisation. */

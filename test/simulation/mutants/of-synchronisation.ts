@@ -1,8 +1,10 @@
 import type { Mutant } from './mutant.ts';
 
+const history = 'src/zab/history.ts';
 const leader = 'src/zab/roles/leader.ts';
 const learner = 'src/zab/roles/learner.ts';
 const plan = 'src/zab/sync/sync-plan.ts';
+const sync = 'src/zab/sync/learner-sync.ts';
 
 /** Faults in how a learner gets the leader's history. */
 export const synchronisationMutants: readonly Mutant[] = [
@@ -10,8 +12,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     name: 'DIFF instead of TRUNC',
     why: 'uncommitted entries must be removed from the learner’s log (ZOOKEEPER-1154)',
     file: plan,
-    find: ": { kind: 'trunc', upTo };",
-    replace: ": { kind: 'diff', upTo };",
+    find: "return { kind: 'diff', from: upTo, upTo };",
+    replace: "return { kind: 'diff', from: peer, upTo };",
     seeds: 20,
     plan: 'lonely-leader',
   },
@@ -19,10 +21,83 @@ export const synchronisationMutants: readonly Mutant[] = [
     name: 'DIFF to a learner with a tail of its own',
     why: 'DIFF only if the learner’s last entry is in the leader’s history (ZOOKEEPER-1154)',
     file: plan,
-    find: "if (history.knows(peer)) return { kind: 'diff', upTo };",
-    replace: "if (compareZxid(peer, history.oldestKnown) >= 0) return { kind: 'diff', upTo };",
+    find: 'if (history.knows(peer)) return',
+    replace: 'if (compareZxid(peer, history.oldestKnown) >= 0) return',
     seeds: 10,
     plan: 'isolated-leaders',
+  },
+  {
+    name: 'former leader: a snapshot in place of its tail',
+    why: 'a snapshot ends the change streams, and leaves the outcome of writes unknown',
+    file: learner,
+    find: '    oldest: oldestVerifiable && zxidHex(oldestVerifiable),\n',
+    replace: '',
+    seeds: 5,
+    plan: 'former-leaders',
+  },
+  {
+    name: 'former leader: a snapshot if the fork is only on disk',
+    why: 'the leader remembers the last entry of each epoch',
+    file: history,
+    find: 'first: entry.zxid, fingerprint: this.fingerprintAt(last) });',
+    replace: 'first: entry.zxid, fingerprint: undefined });',
+    seeds: 10,
+    plan: 'former-leaders',
+  },
+  {
+    name: 'former leader: a snapshot if its tail is all of its epoch',
+    why: 'both have the history with which that epoch began',
+    file: plan,
+    find: 'if (fork !== undefined && !canTruncate(history, fork, learner))',
+    replace: 'if (fork !== undefined && (fork.high !== peer.high || !canTruncate(history, fork, learner)))',
+    seeds: 10,
+    plan: 'former-leaders',
+  },
+  {
+    name: 'former leader: TRUNC to its last commit',
+    why: 'its later entries can be committed too, and it can lose power before it gets them again',
+    file: plan,
+    find: 'const from = fork ?? peer;',
+    replace: `const committed = parseZxidHex(learner?.committed ?? '');
+  const from = fork && committed && history.knows(committed) ? committed : (fork ?? peer);`,
+    seeds: 10,
+    plan: 'former-leaders',
+  },
+  {
+    name: 'former leader: the difference starts after its tail',
+    why: 'the log is read from the fork',
+    file: sync,
+    find: "(parseZxidHex(handle.extension?.previous ?? '') ?? from) : from;",
+    replace: "(parseZxidHex(handle.extension?.previous ?? '') ?? from) : handle.lastZxid;",
+    seeds: 10,
+    plan: 'former-leaders',
+  },
+  {
+    name: 'former leader: TRUNC without the difference',
+    why: 'NEWLEADER follows the entire history',
+    file: sync,
+    find: 'handle.release(asCommitted(from, ...parts));',
+    replace: 'handle.release(hasTail ? [] : asCommitted(from, ...parts));',
+    seeds: 5,
+    plan: 'former-leaders',
+  },
+  {
+    name: 'former leader: the epoch is stored with the truncation',
+    why: 'after a power loss a history without the difference could win an election (ZOOKEEPER-4643)',
+    file: learner,
+    find: '    out.truncate(zxid, reload);\n',
+    replace: '    out.truncate(zxid, reload);\n    out.setCurrentEpoch(this.#epoch);\n',
+    seeds: 10,
+    plan: 'former-leaders',
+  },
+  {
+    name: 'former leader: its tree is always reloaded',
+    why: 'a tail that was never applied costs neither the tree nor an outcome',
+    file: learner,
+    find: 'const reload = compareZxid(zxid, history.lastCommitted) < 0;',
+    replace: 'const reload = true;',
+    seeds: 5,
+    plan: 'former-leaders',
   },
   {
     name: 'TRUNC is not executed',
@@ -80,7 +155,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'a late learner misses the waiting proposals',
     why: 'what is outstanding when a learner joins is sent to it as well',
-    file: 'src/zab/sync/learner-sync.ts',
+    file: sync,
     find: '    for (const { entry } of this.#host.outstanding) handle.forward({ type: Packet.PROPOSAL, entry });\n',
     replace: '',
     seeds: 20,
@@ -89,7 +164,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'SNAP without the tail of a new leader',
     why: 'the snapshot ends at the last commit, but the new leader’s history does not',
-    file: 'src/zab/sync/learner-sync.ts',
+    file: sync,
     find: '    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message!);\n',
     replace: '',
     seeds: 10,
@@ -98,7 +173,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'NEWLEADER before the messages that waited for the snapshot',
     why: 'what comes before NEWLEADER is acknowledged with it (ZOOKEEPER-3104)',
-    file: 'src/zab/sync/learner-sync.ts',
+    file: sync,
     find: '    handle.release();\n',
     replace: '    this.#newLeader(handle);\n    handle.release();\n',
     seeds: 10,
@@ -107,7 +182,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'proposals in the middle of a snapshot',
     why: 'messages that arrive while a snapshot is streamed wait for its end',
-    file: 'src/zab/sync/learner-sync.ts',
+    file: sync,
     find: `    out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();`,
     replace: "    out.act({ kind: 'streamSnapshot', link: handle.link });",
@@ -126,7 +201,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'a snapshot is sent under a later zxid',
     why: 'the snapshot is the tree at the last commit',
-    file: 'src/zab/sync/learner-sync.ts',
+    file: sync,
     find: '{ type: Packet.SNAP, zxid: history.lastCommitted,',
     replace: '{ type: Packet.SNAP, zxid: history.lastLogged,',
     seeds: 10,
@@ -143,7 +218,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'NEWLEADER after the first slice of a DIFF',
     why: 'the ACK of NEWLEADER covers the entire history',
-    file: 'src/zab/sync/learner-sync.ts',
+    file: sync,
     find: "else if (handle.phase === 'syncing') this.#newLeader(handle);",
     replace: "if (handle.phase === 'syncing') this.#newLeader(handle);",
     seeds: 30,

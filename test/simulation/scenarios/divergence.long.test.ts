@@ -56,6 +56,21 @@ test.each([...FORKS, ...REPAIRING_FORKS])(
   },
 );
 
+test.each([500, 1])(
+  'a diverged server does not pass for a former leader (commitLogCount %i)',
+  async (commitLogCount) => {
+    const { sim, odd, healthy } = await forked(3, 6, {});
+    for (const server of healthy) server.options.commitLogCount = commitLogCount;
+    await runEpoch(healthy, ...paths('later', 3));
+    // Without the record of its commits, only the entry at the fork shows the difference.
+    odd.host.disk.remove(`${OUTSIDE}/version-2/zab-ensemble.watermark`);
+    odd.start();
+    await sim.until(() => odd.fatal !== undefined || odd.node.serving);
+    expect(odd.fatal).toMatchObject({ code: 'DIVERGED', message: expect.stringContaining('different transactions') });
+    expect(textOf(odd, '')).toContain('/copy-5');
+  },
+);
+
 test.each(['fast', 'basic'])('a diverged server that wins a %s election gets no followers', async (election) => {
   const { sim, odd, healthy } = await forked(3, 6, { election, selfRepair: true });
   const { names } = healthy[0];

@@ -14,6 +14,7 @@ import {
   linesOf,
   names,
   namesOnDisk,
+  snapshotsForTails,
   stage,
   zxidsOnDisk,
 } from './kit.ts';
@@ -228,14 +229,16 @@ test('ZOOKEEPER-3526: a session close logged by a leader without a quorum is tru
 
 test.each([
   ['DIFF', 0],
+  ['TRUNC', 3],
   ['SNAP', 3],
 ] as const)(
   'ZOOKEEPER-4837: the ephemerals of a session that expired behind a partition are gone after a %s back',
   async (plan, tail) => {
     const { sim, seen } = stage({ seed: 4837 });
     await bringLedBy3(sim);
-    // The leader has a tail when it rejoins, and so gets a snapshot.
-    const away = plan === 'SNAP' ? 3 : 1;
+    if (plan === 'SNAP') snapshotsForTails(sim);
+    // The leader has a tail when it rejoins.
+    const away = plan === 'DIFF' ? 1 : 3;
     const rest = sim.servers.filter((id) => id !== away);
     const session = await sim.openSession(away, { timeout: TIMEOUT });
     for (const path of ['/held', '/also']) await session.create(path, null, { mode: 'ephemeral' });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { createSimulation } from '../../../src/testing/simulator.ts';
 import { some, thorough } from '../../support/thorough.ts';
-import { begin, create, isPacket } from './kit.ts';
+import { begin, create, isPacket, snapshotsForTails } from './kit.ts';
 
 /* With a fleet's defaults, a snapshot of a minute outlasts initLimit and replaceAfter. */
 
@@ -18,6 +18,7 @@ async function fleetOf(servers, voters) {
   const session = await sim.openSession(former);
   for (let i = 0; i < ZNODES; i++) await session.create(`/n${i}`, new Uint8Array(SIZE));
   await finale(sim);
+  snapshotsForTails(sim);
   sim.isolate(former);
   begin(session, '/uncommitted');
   await sim.advance(50);

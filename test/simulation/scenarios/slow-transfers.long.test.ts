@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { StateSink } from '../../../src/operations/archive/state-sink.ts';
 import { createSimulation } from '../../../src/testing/simulator.ts';
 import { ExactSnapshot } from '../../../src/tree/exact-snapshot.ts';
-import { begin, create, isPacket, level, names } from './kit.ts';
+import { begin, create, isPacket, level, names, snapshotsForTails } from './kit.ts';
 
 const INIT_TIME = 1000;
 const TIMING = { tickTime: 100, initLimit: 10, syncLimit: 3, finalizeWait: 20 };
@@ -22,7 +22,7 @@ async function outdated({ servers = 3, lagging = 1, kind = 'SNAP', count = 20, s
   await create(old, '/a', '/b');
   await level(sim, first, ...sim.servers);
   sim.partition(behind, rest);
-  // Only a snapshot removes a write of an epoch that the leader no longer has in memory.
+  snapshotsForTails(sim);
   if (kind === 'SNAP') begin(old, '/uncommitted');
   await sim.advance(50);
   for (const id of behind) sim.crash(id, { power: true });

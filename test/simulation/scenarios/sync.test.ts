@@ -13,6 +13,7 @@ import {
   linesOf,
   names,
   namesOnDisk,
+  snapshotsForTails,
   stage,
   zxidsOnDisk,
 } from './kit.ts';
@@ -61,6 +62,7 @@ async function holeIn5(sim: Simulator): Promise<void> {
   await create(session, '/old');
   await level(sim, 5, 1, 2, 3, 4);
   sim.crash(1);
+  snapshotsForTails(sim);
   sim.partition([5], [2, 3, 4]);
   begin(session, '/lost');
   await sim.until(() => sim.serves(2, 4) && sim.durable.of(5).low === 3);

@@ -59,7 +59,7 @@ test('ZOOKEEPER-1154, 1156: a rejoining leader’s uncommitted tail is removed, 
   // Its last zxid lies below the new leader's and is not in that history: a DIFF would leave it there.
   expect(seen.has('3 recovers 0x100000004')).toBe(true);
   expect(linesOf(seen, /^3>\d ACKEPOCH/, back)).toEqual(['3>2 ACKEPOCH 0x100000004']);
-  expect(linesOf(seen, /^3<\d (DIFF|TRUNC|SNAP) /, back)).toEqual(['3<2 SNAP 0x200000002']);
+  expect(linesOf(seen, /^3<\d (DIFF|TRUNC|SNAP) /, back)).toEqual(['3<2 TRUNC 0x100000003']);
   expect(names(sim, 3)).toEqual(['a', 'b', 'c']);
   expect(namesOnDisk(sim, 3)).toEqual(['a', 'b', 'c']);
   await finale(sim);
@@ -139,8 +139,8 @@ test('ZOOKEEPER-2845: the same when the new leader has made progress in the mean
   sim.heal();
   const back = seen.lines.length;
   await sim.settled();
-  expect(linesOf(seen, /^3<\d (DIFF|TRUNC|SNAP)/, back)[0]).toBe('3<2 SNAP 0x200000002');
-  expect(seen.has('3 has installed 0x200000002')).toBe(true);
+  expect(linesOf(seen, /^3<\d (DIFF|TRUNC|SNAP)/, back)[0]).toBe('3<2 TRUNC 0x100000003');
+  expect(zxidsOnDisk(sim, 3)).toEqual([...EPOCH_1, '0x200000001', '0x200000002']);
   sim.crash(3);
   await bring(sim, 3);
   expect(names(sim, 3)).toEqual(['a', 'b', 'c']);

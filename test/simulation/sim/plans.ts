@@ -21,6 +21,7 @@ import { foundings } from './fleet/foundings.ts';
 import { largeFleet } from './fleet/large.ts';
 import { fleetLiveness } from './fleet/liveness.ts';
 import { departures, fleet, operations } from './fleet/plan.ts';
+import { formerLeaders } from './former-leaders.ts';
 import { grayFailures, hungLeaders, partialPartitions, silentLeaders, slowEnsembles } from './gray-plans.ts';
 import { liveness } from './liveness/plan.ts';
 import { absentVoters, demotions, overtakenFollowers, skippedChanges, truncatedChanges } from './member-plans.ts';
@@ -85,6 +86,7 @@ export const PLANS = {
   'hand-overs': handOvers,
   'weighted-groups': weightedGroups,
   'isolated-leaders': isolatedLeaders,
+  'former-leaders': formerLeaders,
   'lagging-voters': laggingVoters,
   'gray-failures': grayFailures,
   'hung-leaders': hungLeaders,

@@ -100,11 +100,11 @@ test('a server that lags beyond the in-memory log rejoins by a DIFF from the log
 });
 
 test.each([
-  ['role', 'TRUNC'],
-  ['role', 'SNAP'],
-  ['process', 'TRUNC'],
-  ['process', 'SNAP'],
-] as const)('a server rejoins with an uncommitted tail, after a restart of the %s: by a %s', async (restart, plan) => {
+  ['role', 'before'],
+  ['role', 'after'],
+  ['process', 'before'],
+  ['process', 'after'],
+] as const)('a server truncates its tail after a restart of the %s, %s the next write', async (restart, when) => {
   await ensemble({ wire: 'memory', maxSessionTimeout: 60_000 });
   const { leader, others } = await rig.roles();
   await write(leader, 'a', 50);
@@ -121,13 +121,13 @@ test.each([
   if (restart === 'process') await rig.stop(leader.id);
   await eventually('another leader', () => others.every((node) => node.serving && node.leaderId !== leader.id));
   // With anything committed since, the old leader's log ends at no point of the new leader's history.
-  if (plan === 'SNAP') await write(rig.node(others[0].id), 'b', 20);
+  if (when === 'after') await write(rig.node(others[0].id), 'b', 20);
   rig.log.length = 0;
   rig.network.heal();
   if (restart === 'process') await rig.start(leader.id);
   await rig.roles();
-  expect(plans(leader.id)).toEqual([plan]);
-  if (plan === 'TRUNC') await write(rig.node(others[0].id), 'b', 20);
+  expect(plans(leader.id)).toEqual(['TRUNC']);
+  if (when === 'before') await write(rig.node(others[0].id), 'b', 20);
   await rig.verify([]);
   await write(rig.node(leader.id), 'c', 20);
   // What each has on its disk is the same as well.

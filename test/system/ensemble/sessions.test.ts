@@ -166,8 +166,7 @@ test.each(['follower', 'leader'] as const)(
     const states = statesOf(session);
     await session.create('/mine', null, { mode: 'ephemeral' });
     await rig.converge();
-    // On the leader this is a tail that nobody else has: it gets a snapshot later, and so does not see its session's
-    // end as a transaction.
+    // On the leader this is a tail that nobody else has.
     const lost = failureOf(session.create('/lost'));
     rig.network.isolate(cut.id);
     expect((await lost).outcome).toBe('unknown');

@@ -11,6 +11,7 @@ import {
   nextZxid,
   parseZxidHex,
   ZXID_NONE,
+  zxidHex,
 } from '../../../src/base/model/zxid.ts';
 import { Fifo } from '../../../src/base/util/fifo.ts';
 import { LongMap } from '../../../src/base/util/long-map.ts';
@@ -199,13 +200,13 @@ describe('the sync plan (docs/internals/protocol/quorum-port.md#choosing-the-syn
   const committed = [z(4, 1), z(4, 2), z(4, 3), z(6, 1), z(6, 2)];
   const small = () => historyOf(committed, { recentLimit: 3 });
   it.each([
-    ['nothing is missing', z(6, 2), { kind: 'diff' }],
-    ['a recent entry', z(6, 1), { kind: 'diff' }],
-    ['the last entry of an earlier epoch', z(4, 3), { kind: 'diff' }],
-    ['the entry before the oldest in memory', z(4, 2), { kind: 'diff' }],
-    ['an entry before that', z(4, 1), { kind: 'disk', memoryFrom: z(4, 2) }],
-    ['an uncommitted tail beyond the end', z(6, 9), { kind: 'trunc' }],
-    ['an uncommitted tail of a later epoch', z(7, 1), { kind: 'trunc' }],
+    ['nothing is missing', z(6, 2), { kind: 'diff', from: z(6, 2) }],
+    ['a recent entry', z(6, 1), { kind: 'diff', from: z(6, 1) }],
+    ['the last entry of an earlier epoch', z(4, 3), { kind: 'diff', from: z(4, 3) }],
+    ['the entry before the oldest in memory', z(4, 2), { kind: 'diff', from: z(4, 2) }],
+    ['an entry before that', z(4, 1), { kind: 'disk', from: z(4, 1), memoryFrom: z(4, 2) }],
+    ['an uncommitted tail beyond the end', z(6, 9), { kind: 'diff', from: z(6, 2) }],
+    ['an uncommitted tail of a later epoch', z(7, 1), { kind: 'diff', from: z(6, 2) }],
     ['an uncommitted tail between our epochs (ZOOKEEPER-1154)', z(4, 4), { kind: 'snap' }],
     ['the same from an epoch we never saw', z(5, 1), { kind: 'snap' }],
     ['the start of an epoch, beyond the end', z(7, 0), { kind: 'snap' }],
@@ -215,10 +216,41 @@ describe('the sync plan (docs/internals/protocol/quorum-port.md#choosing-the-syn
     expect(planSync(small(), z(6, 2), peer)).toEqual({ ...expected, upTo: z(6, 2) });
   });
 
+  describe.each([
+    ['in memory', 3, { kind: 'diff' }],
+    ['on disk', 1, { kind: 'disk', memoryFrom: z(6, 1) }],
+  ])('with the end of the earlier epoch %s, a learner that announces its oldest entry', (_where, recentLimit, how) => {
+    const planFor = (peer, oldest) =>
+      planSync(historyOf(committed, { recentLimit }), z(6, 2), peer, { oldest: zxidHex(oldest) });
+
+    it.each([
+      ['in that epoch', z(4, 4)],
+      ['that is all of its epoch', z(5, 7)],
+    ])('truncates a tail %s', (_name, peer) => {
+      expect(planFor(peer, z(4, 3))).toEqual({ ...how, from: z(4, 3), upTo: z(6, 2) });
+    });
+
+    it.each([
+      ['it cannot truncate that far', z(4, 5), z(4, 4)],
+      ['it asks for one', z(5, 0), z(4, 1)],
+      ['its tail is all of its history', z(3, 2), z(3, 1)],
+    ])('gets a snapshot if %s', (_name, peer, oldest) => {
+      expect(planFor(peer, oldest).kind).toBe('snap');
+    });
+  });
+
+  it.each([1, 10])('does not truncate to a snapshot, which has no entry to compare (%i in memory)', (recentLimit) => {
+    const history = new History(recentLimit);
+    history.reset(z(4, 3));
+    for (const zxid of [z(6, 1), z(6, 2)]) history.recovered(entry(zxid));
+    expect(planSync(history, z(6, 2), z(4, 4), { oldest: zxidHex(z(4, 1)) }).kind).toBe('snap');
+    expect(history.oldestVerifiable).toEqual(z(6, 1));
+  });
+
   it('gives an empty learner everything when memory reaches back to the very beginning', () => {
     const history = historyOf([z(1, 1), z(1, 2)], { recentLimit: 10 });
-    expect(planSync(history, z(1, 2), ZXID_NONE)).toEqual({ kind: 'diff', upTo: z(1, 2) });
-    expect(planSync(new History(10), ZXID_NONE, ZXID_NONE)).toEqual({ kind: 'diff', upTo: ZXID_NONE });
+    expect(planSync(history, z(1, 2), ZXID_NONE)).toEqual({ kind: 'diff', from: ZXID_NONE, upTo: z(1, 2) });
+    expect(planSync(new History(10), ZXID_NONE, ZXID_NONE).kind).toBe('diff');
   });
 
   it('never gives an empty learner a DIFF from a history that began with a snapshot (ZOOKEEPER-4352)', () => {
@@ -237,7 +269,12 @@ describe('the sync plan (docs/internals/protocol/quorum-port.md#choosing-the-syn
     history.reset(z(8, 4));
     history.append(entry(z(8, 5)));
     history.commitNext();
-    expect(planSync(history, z(8, 5), z(6, 1))).toEqual({ kind: 'disk', upTo: z(8, 5), memoryFrom: z(8, 4) });
+    expect(planSync(history, z(8, 5), z(6, 1))).toEqual({
+      kind: 'disk',
+      from: z(6, 1),
+      upTo: z(8, 5),
+      memoryFrom: z(8, 4),
+    });
     expect(planSync(history, z(8, 5), z(8, 4)).kind).toBe('diff');
   });
 });

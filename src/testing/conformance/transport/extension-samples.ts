@@ -45,6 +45,7 @@ export const learnerExtension = (): Required<LearnerExtension> => ({
   previous: '0x7ffffff2fffffff2',
   committed: '0x7ffffff280000001',
   canVerify: true,
+  oldest: '0x7ffffff180000003',
   mismatchEpoch: 0x7ffffff0,
   free: 2 ** 41 + 3,
   clock: 4_102_444_800_456,
