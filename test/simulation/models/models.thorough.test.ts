@@ -5,6 +5,7 @@ import { runChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 import { some } from '../../support/thorough.ts';
+import { type Flaw, SynchronisationModel } from './synchronisation.ts';
 
 /** The variants of each model, as preprocessor symbols. */
 const MODELS = {
@@ -37,5 +38,26 @@ describe.each(Object.entries(MODELS))('the %s model', (model, { correct, broken 
 
   test.runIf(has('spin', 'gcc')).each(broken)('is rejected with %s', async (variant) => {
     expect(await verify(model, variant)).toMatch(/assertion violated +\(/);
+  });
+});
+
+describe('the synchronisation model', () => {
+  const bounds = { epochs: 3, proposals: 3 };
+
+  test('holds in every state', () => {
+    const model = new SynchronisationModel(bounds);
+    model.explore();
+    // It has met a tail in an epoch that the leader has too, and one that is all of its epoch.
+    expect([model.plans.get('012 011'), model.plans.get('013 012')]).toEqual([2, 2]);
+  }, 600_000);
+
+  test.each<[Flaw, string]>([
+    ['keeps its tail', 'SameHistory'],
+    ['truncates one entry too many', 'NoCommitIsLost'],
+    ['stores the epoch before the difference', 'NoCommitIsLost'],
+    ['acknowledges before it has stored the difference', 'NoCommitIsLost'],
+    ['keeps the acknowledgements of what it truncates', 'NoCommitIsLost'],
+  ])('is rejected with a learner that %s', (flaw, rule) => {
+    expect(() => new SynchronisationModel(bounds, flaw).explore()).toThrow(rule);
   });
 });
