@@ -88,3 +88,42 @@ test.each(some(['leader'], ['follower']))(
     if (role === 'leader') expect(after).toBeGreaterThan(epoch);
   },
 );
+
+test('a paused leader gets no snapshot, and loses neither an event of its change stream nor an outcome', async () => {
+  const logged = async (pattern: string): Promise<string[]> =>
+    (await Promise.all(ids.map((id) => child(id).call('lines', pattern)))).flat();
+  for (const id of ids) await child(id).call('broadcast', { name: `w${id}`, width: 8 });
+  await progress(ids, 100);
+  const snapshots = await logged('receiving a snapshot');
+  // Nearly every pause leaves a tail.
+  await eventually('a tail was truncated', async () => {
+    const paused = await eventually('a leader', async () => (await child(1).call('status', undefined)).leaderId);
+    process.kill(child(paused).pid, 'SIGSTOP');
+    try {
+      // The next leader has only 500 of these in memory.
+      await progress(
+        ids.filter((id) => id !== paused),
+        1000,
+      );
+    } finally {
+      process.kill(child(paused).pid, 'SIGCONT');
+    }
+    await progress([paused], 50);
+    expect(await logged('receiving a snapshot')).toEqual(snapshots);
+    return (await logged('truncating the log at')).length > 0;
+  });
+  for (const id of ids) await child(id).call('endBroadcast', undefined);
+  const buses = () => Promise.all(ids.map((id) => child(id).call('bus', undefined)));
+  const sent = (await buses()).flatMap((bus) => bus.sent).sort();
+  await eventually('the first stream has all events', async () => (await buses())[0].delivered.length >= sent.length);
+  const order = (await buses())[0].delivered;
+  expect(order.toSorted()).toEqual(sent);
+  await eventually('all streams end', async () =>
+    (await buses()).every((bus) => bus.delivered.at(-1) === order.at(-1)),
+  );
+  for (const { delivered, errors } of await buses()) {
+    expect(errors).toEqual([]);
+    expect(delivered).toEqual(order.slice(-delivered.length));
+    expect(delivered.length).toBeGreaterThan(1000);
+  }
+});

@@ -6,6 +6,10 @@ import { contents, Writer } from '../client.ts';
 
 let node: EnsembleNode;
 let writer: Writer | undefined;
+/** The events that this process has sent, those that its change stream has delivered, and the errors of both. */
+const bus = { sent: [] as string[], delivered: [] as string[], errors: [] as string[] };
+let senders: Promise<unknown> | undefined;
+const lines: string[] = [];
 
 const handlers = {
   start: async ({
@@ -24,6 +28,7 @@ const handlers = {
       servers,
       tickTime,
       maxSessionTimeout: 60_000,
+      logger: (_level, text) => void lines.push(text),
       storage: fileStorage({ dataDir, preAllocSize: 64 * 1024 }),
     });
     node.on('fatal', (error) => {
@@ -36,7 +41,7 @@ const handlers = {
     serving: node.serving,
     leaderId: node.leaderId,
     epoch: node.epoch,
-    written: writer?.acknowledged.size ?? 0,
+    written: (writer?.acknowledged.size ?? 0) + bus.sent.length,
   }),
   write: ({ name, width }: { name: string; width: number }): void => {
     writer = Writer.on(name, () => node, width);
@@ -46,6 +51,31 @@ const handlers = {
     await writer?.stop();
     return [...(writer?.acknowledged ?? [])];
   },
+  /** Follows `/bus`, and sets it to one event after another, `width` at a time. */
+  broadcast: async ({ name, width }: { name: string; width: number }): Promise<void> => {
+    const session = await node.openSession({ timeout: 60_000, transparentFailover: true });
+    const failed = (error: unknown): void => void bus.errors.push(String(error));
+    const follow = async (): Promise<void> => {
+      for await (const { changes } of node.changes('/bus', { since: node.tree.lastZxid }))
+        for (const { data } of changes) bus.delivered.push(new TextDecoder().decode(data!));
+    };
+    const send = async (sender: number): Promise<void> => {
+      for (let n = 0; n === 0 || senders !== undefined; n++) {
+        const event = `${name} ${sender} ${n}`;
+        await session.set('/bus', event);
+        bus.sent.push(event);
+      }
+    };
+    follow().catch(failed);
+    senders = Promise.all(Array.from({ length: width }, (_, i) => send(i).catch(failed)));
+  },
+  endBroadcast: async (): Promise<void> => {
+    const running = senders;
+    senders = undefined;
+    await running;
+  },
+  bus: () => bus,
+  lines: (pattern: string): string[] => lines.filter((line) => new RegExp(pattern).test(line)),
   sync: async (): Promise<string> => (await node.sync()).toString(),
   tree: (): string[] => contents(node),
   stop: (): Promise<void> => node.stop(),
