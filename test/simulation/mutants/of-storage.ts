@@ -174,7 +174,7 @@ export const storageMutants: readonly Mutant[] = [
     find: 'of [listSnapshots, listLogs]',
     replace: 'of [listSnapshots]',
     seeds: 20,
-    plan: 'diverged-disk',
+    plan: 'lonely-leader',
   },
   {
     name: 'an installation is not finished at the start',

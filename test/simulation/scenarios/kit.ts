@@ -86,16 +86,6 @@ export const files = (sim: Simulator, id: number): string[] =>
 export const isPacket = (message: QuorumMessage, ...packets: string[]): boolean =>
   packets.includes(packetName(message));
 
-/** From now on a learner with an uncommitted tail gets a snapshot, as one of Apache ZooKeeper does. */
-export function snapshotsForTails(sim: Simulator): void {
-  sim.addProbe({
-    received(_from, _to, _link, message) {
-      if (isPacket(message, 'FOLLOWERINFO') && 'extension' in message)
-        Object.assign(message.extension ?? {}, { oldest: undefined });
-    },
-  });
-}
-
 /** The lines that match, from line `from` on. */
 export const linesOf = (seen: Seen, pattern: RegExp, from = 0): string[] =>
   seen.lines.slice(from).filter((line) => pattern.test(line));

@@ -35,8 +35,8 @@ export interface Variation {
   /** Runs beside the faults, for those that depend on the state of the ensemble. The faults end only after it. */
   readonly script?: (sim: Simulator, chance: Chance, control: RunControl) => Promise<void>;
   /**
-   * Whether learners need all answers in the order of their requests, and a snapshot in place of a tail, as Apache's
-   * do. @default in some runs, once they have connected again
+   * Whether learners need all answers in the order of their requests, as Apache's do. @default in some runs, once they
+   * have connected again
    */
   readonly linkOrder?: boolean;
   /** Whether cuts drop packets, and TCP backs off. @default in some runs without a `script` */
@@ -110,7 +110,7 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
   };
 }
 
-/** From their next connection on, learners announce neither that the order of each session is enough, nor `oldest`. */
+/** From their next connection on, learners do not announce that the order of each session is enough. */
 function askForLinkOrder(sim: Simulator): void {
   sim.filterSends((_from, _to, message) => {
     if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
@@ -118,7 +118,6 @@ function askForLinkOrder(sim: Simulator): void {
         sessionOrder: undefined,
         cumulativeCommits: undefined,
         syncPoints: undefined,
-        oldest: undefined,
       });
     return true;
   });
