@@ -4,6 +4,7 @@ import type { Session, SessionOptions } from '../../../src/api/session.ts';
 import { sessionPassword } from '../../../src/client/session/session-id.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import type { Simulator } from '../../../src/testing/simulator.ts';
+import { snapshotsForTails } from '../sim/tail-snapshots.ts';
 import {
   begin,
   bring,
@@ -14,7 +15,6 @@ import {
   linesOf,
   names,
   namesOnDisk,
-  snapshotsForTails,
   stage,
   zxidsOnDisk,
 } from './kit.ts';

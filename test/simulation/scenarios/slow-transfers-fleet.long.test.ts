@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { createSimulation } from '../../../src/testing/simulator.ts';
 import { some, thorough } from '../../support/thorough.ts';
-import { begin, create, isPacket, snapshotsForTails } from './kit.ts';
+import { snapshotsForTails } from '../sim/tail-snapshots.ts';
+import { begin, create, isPacket } from './kit.ts';
 
 /* With a fleet's defaults, a snapshot of a minute outlasts initLimit and replaceAfter. */
 

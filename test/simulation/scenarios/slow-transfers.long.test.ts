@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { StateSink } from '../../../src/operations/archive/state-sink.ts';
 import { createSimulation } from '../../../src/testing/simulator.ts';
 import { ExactSnapshot } from '../../../src/tree/exact-snapshot.ts';
-import { begin, create, isPacket, level, names, snapshotsForTails } from './kit.ts';
+import { snapshotsForTails } from '../sim/tail-snapshots.ts';
+import { begin, create, isPacket, level, names } from './kit.ts';
 
 const INIT_TIME = 1000;
 const TIMING = { tickTime: 100, initLimit: 10, syncLimit: 3, finalizeWait: 20 };

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import type { Simulator } from '../../../src/testing/simulator.ts';
+import { snapshotsForTails } from '../sim/tail-snapshots.ts';
 import {
   beganAnew,
   begin,
@@ -13,7 +14,6 @@ import {
   linesOf,
   names,
   namesOnDisk,
-  snapshotsForTails,
   stage,
   zxidsOnDisk,
 } from './kit.ts';

@@ -139,6 +139,7 @@ export const transparentFailovers: Plan = (seed) =>
       sessionCalls: [5, 60],
       timeout: [4, 20],
     },
+    tailSnapshots: seed % 2 === 0,
     ticks: 40,
     script: failovers,
   })(seed);

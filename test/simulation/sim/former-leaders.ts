@@ -82,7 +82,7 @@ export function formerLeaders(seed: number): RunOptions {
     simulation: { logSizeLimit: 4096, threadLatency: drawn.chance(0.25) ? [0.01, 5] : undefined },
     ensemble: { commitLogCount: restarts ? 500 : 1, snapCount: 10_000 },
     workload: { transparentFailover: 1, clientsPerServer: 1, timeout: [20, 40] },
-    linkOrder: false,
+    tailSnapshots: false,
     ticks: 60,
     script: (sim, chance, control) => {
       const after = trigger(sim, control);

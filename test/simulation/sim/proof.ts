@@ -19,6 +19,7 @@ import { drawPlan, type WorkloadPlan } from '../workload/plan.ts';
 import { Workload, type WorkloadStatistics } from '../workload/workload.ts';
 import { drawMix, type Stage } from './fault-plans.ts';
 import { grayMinority } from './majority-commits.ts';
+import { snapshotsForTails } from './tail-snapshots.ts';
 import { drawOptions } from './vary.ts';
 
 /** Draws runs of one kind. A plan brings together events that chance alone seldom does. */
@@ -39,6 +40,8 @@ export interface Variation {
    * have connected again
    */
   readonly linkOrder?: boolean;
+  /** Whether a snapshot replaces a former leader's tail, as with Apache's servers. @default in some runs */
+  readonly tailSnapshots?: boolean;
   /** Whether cuts drop packets, and TCP backs off. @default in some runs without a `script` */
   readonly backoff?: boolean;
   readonly workload?: Partial<WorkloadPlan>;
@@ -96,6 +99,7 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
     faults: (variation.faults ?? drawMix)(chance, { duration, servers, tickTime, syncLimit }),
     setup: async (sim) => {
       sim.network.backoff = variation.backoff ?? (!variation.script && new Chance(seed, 'backoff').chance(0.3));
+      if (variation.tailSnapshots ?? new Chance(seed, 'tail snapshots').chance(0.25)) snapshotsForTails(sim);
       if (variation.linkOrder ?? new Chance(seed, 'link order').chance(0.4)) askForLinkOrder(sim);
       if (variation.linkOrder) for (const id of sim.servers) if (id !== sim.leader) sim.network.reset(sim.leader!, id);
       for (let i = variation.clients ?? drawClients(seed); i > 0; i--) sim.client();
