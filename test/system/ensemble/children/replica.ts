@@ -62,12 +62,11 @@ const handlers = {
     const send = async (sender: number): Promise<void> => {
       for (let n = 0; n === 0 || senders !== undefined; n++) {
         const event = `${name} ${sender} ${n}`;
-        await session.set('/bus', event);
-        bus.sent.push(event);
+        await session.set('/bus', event).then(() => bus.sent.push(event), failed);
       }
     };
     follow().catch(failed);
-    senders = Promise.all(Array.from({ length: width }, (_, i) => send(i).catch(failed)));
+    senders = Promise.all(Array.from({ length: width }, (_, i) => send(i)));
   },
   endBroadcast: async (): Promise<void> => {
     const running = senders;

@@ -122,11 +122,11 @@ describe('the watermark', () => {
 
 it('a truncation after the newest snapshot does not read it', async () => {
   const { disk, calls } = await filled();
-  const steps: string[] = [];
-  disk.onStep((line) => steps.push(line));
+  const open = vi.spyOn(disk, 'open');
   await calls.truncate(z(3, 3));
-  expect(steps.join()).toContain(NEWEST);
-  expect(steps.filter((line) => line.includes('/snapshot.'))).toEqual([]);
+  const paths = open.mock.calls.map(([path]) => path);
+  expect(paths).toContain(NEWEST);
+  expect(paths.filter((path) => path.includes('/snapshot.'))).toEqual([]);
 });
 
 it('every truncation is logged with its zxids', async () => {
