@@ -82,6 +82,8 @@ const USES: Readonly<Record<string, Use>> = {
   },
   Counter: (a, b, path, clock) =>
     Promise.all([a, b].map((source) => new recipes.Counter(source, path, { clock }).add())),
+  Topic: (a, b, path, clock) =>
+    Promise.all([a, b].map((source) => new recipes.Topic(source, path, { codec: recipes.text, clock }).publish(''))),
   IdAllocator: (a, b, path, clock) =>
     Promise.all([a, b].map((source) => new recipes.IdAllocator(source, path, { clock }).next())),
   Registration: async (a, b, path, clock) => {
