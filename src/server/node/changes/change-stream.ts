@@ -9,26 +9,22 @@ import { THRESHOLDS } from '../../../base/util/thresholds.ts';
 import { stoppedError } from '../../../client/session/calls.ts';
 import { foundIn, writesOf } from '../../../client/session/znode-changes.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
-import { decodeTxn } from '../../../io/wire/txn.ts';
 import { isComplete } from '../../../tree/closed-paths.ts';
 import { ExactSnapshot } from '../../../tree/exact-snapshot.ts';
 import { PathFilter } from '../../../tree/path-filter.ts';
 import { restorePoint } from '../../../tree/tree-diff.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
-import { type LogBatch, txnsIn } from '../../replica/log-batches.ts';
 import type { StreamFormat } from './formats.ts';
 import { LiveBuffer, type SelectedWrites, selectionOf } from './live-buffer.ts';
+import type { DecodedBatch, ReadLog } from './message-reader.ts';
 import type { StreamPacer } from './pacer.ts';
 import type { Position } from './position.ts';
-import type { SharedTxns } from './shared-txns.ts';
 
 /** The wait before a failed sync or read is repeated, in ms. */
 const RETRY_DELAY = 100;
 /** The work of examining a transaction or a znode, besides its data, in bytes. */
 const ITEM_WORK = 400;
-/** The work of reading a batch, which is unknown beforehand. */
-const READ_WORK = 16 * 1024;
 /** What a buffer takes for a transaction that it shares with others, in bytes. */
 const SLOT_BYTES = 16;
 
@@ -47,7 +43,7 @@ type Step<Element> = Element | Promise<Element | undefined> | undefined;
 /** The streams of a node that get the replica's events. */
 export interface StreamRegistry {
   readonly pacer: StreamPacer;
-  readonly shared: SharedTxns | undefined;
+  readonly read: ReadLog;
   /** The number of all streams, and that of their distinct buffers. */
   count(): { readonly streams: number; readonly buffers: number };
   add(stream: ChangeStream<unknown>): void;
@@ -198,7 +194,8 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
     return this.#begin(null);
   }
 
-  *#elementsIn(txns: Iterable<Txn>, last: Long, skipped: number): Generator<Step<Element>, void> {
+  *#elementsIn({ after, txns, last, skipped }: DecodedBatch): Generator<Step<Element>, void> {
+    this.#cursor = after;
     for (const txn of txns) {
       const selection = this.#select(txn);
       this.#cursor = txn.header.zxid;
@@ -209,8 +206,7 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
   }
 
   #select({ header, body }: Txn): SelectedWrites {
-    if (body.type !== Op.closeSession || this.#options.format.state === undefined)
-      return selectionOf(header, this.#cursor, writesOf(body, [], this.#filter));
+    if (body.type !== Op.closeSession) return selectionOf(header, this.#cursor, writesOf(body, [], this.#filter));
     if (isComplete(body.paths, this.#host.options.maxRequestBytes))
       return selectionOf(header, this.#cursor, writesOf(body, body.paths, this.#filter));
     throw this.#lost(`the log does not list all ephemeral znodes that ${formatZxid(header.zxid)} deleted`);
@@ -278,7 +274,6 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
    */
   async #read(upTo: Long, hasFailed = false): Promise<undefined> {
     const { node, replica } = this.#host;
-    await this.#registry.pacer.admit(READ_WORK);
     if (this.#isOver) return;
     if (!node.serving) return this.#wait();
     const restored = restorePoint(replica.tree.table);
@@ -287,19 +282,17 @@ export class ChangeStream<Element> implements AsyncIterableIterator<Element, und
     if (compareZxid(this.#cursor, upTo) > 0)
       throw this.#lost(`the history of this ensemble ends at ${formatZxid(upTo)}`);
     if (this.#options.format.isQuietAfter?.(this.#cursor, replica.tree)) return void (this.#cursor = upTo);
-    let response: [error: Error | null, batch?: LogBatch] | undefined;
+    let response: [error: Error | null, batch?: DecodedBatch] | undefined;
     const maxBytes = this.#host.options.account.limit('changes') / (2 * Math.max(1, this.#registry.count().streams));
-    replica.readBatch({ path: this.#path, after: this.#cursor, upTo, maxBytes }, (...given) => {
+    const done = (...given: NonNullable<typeof response>): void => {
       response = given;
       this.wake();
-    });
+    };
+    this.#registry.read({ path: this.#path, after: this.#cursor, upTo, maxBytes }, done, () => this.#isOver);
     while (response === undefined && !this.#isOver) await this.#wait();
     const [error = null, batch] = response ?? [];
     if (batch !== undefined) {
-      // A stream that shares its transactions does not keep the bytes of its batch.
-      const { shared } = this.#registry;
-      const txns = shared ? Array.from(txnsIn(batch), shared.decode) : txnsIn(batch).map(decodeTxn);
-      this.#replay = this.#elementsIn(txns, batch.last, batch.skipped);
+      this.#replay = this.#elementsIn(batch);
       return;
     }
     const isFinal = error !== null && !isShortage(error);

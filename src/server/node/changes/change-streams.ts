@@ -11,20 +11,18 @@ import { checkOptions } from '../../../client/session/call-options.ts';
 import { stoppedError } from '../../../client/session/calls.ts';
 import type { ReadMessages } from '../../../client/session/topic-messages.ts';
 import { USAGES } from '../../../client/session/usages.ts';
-import { writesOf } from '../../../client/session/znode-changes.ts';
+import { decodeTxn } from '../../../io/wire/txn.ts';
 import { listedIn } from '../../../tree/closed-paths.ts';
 import { inner, outer } from '../../../tree/paths.ts';
+import { txnsIn } from '../../replica/log-batches.ts';
 import { ChangeStream, type StreamHost, type StreamRegistry } from './change-stream.ts';
 import { changeSets, topicMessages } from './formats.ts';
 import { selectionOf } from './live-buffer.ts';
+import { MessageReader, messageWrites, type ReadLog } from './message-reader.ts';
 import { StreamPacer } from './pacer.ts';
 import { checkedMessagePosition, checkedPosition } from './position.ts';
-import { SharedTxns } from './shared-txns.ts';
 
 const NONE: readonly string[] = [];
-
-/** Selects the znodes that carry messages. */
-const CARRIERS = { has: (path: string): boolean => path.endsWith(TOPIC_MESSAGE) };
 
 type Streams = Set<ChangeStream<unknown>>;
 
@@ -32,7 +30,7 @@ type Streams = Set<ChangeStream<unknown>>;
 export class ChangeStreams {
   readonly #host: StreamHost;
   readonly #pacer: StreamPacer;
-  readonly #shared = new SharedTxns();
+  readonly #messages: MessageReader;
   /** The streams that are being read, and the change streams among them. */
   readonly #all: Streams = new Set();
   readonly #ofSubtrees: Streams = new Set();
@@ -48,6 +46,7 @@ export class ChangeStreams {
   constructor(host: StreamHost) {
     this.#host = host;
     this.#pacer = new StreamPacer(host.options.clock);
+    this.#messages = new MessageReader(host.replica, this.#pacer);
   }
 
   get size(): number {
@@ -80,13 +79,18 @@ export class ChangeStreams {
     return new ChangeStream(this.#host, this.#registry(path), path, { format, since, copyIfLost: false, signals });
   };
 
+  readonly #readSubtree: ReadLog = (query, done) =>
+    this.#host.replica.readBatch(query, (error, batch) =>
+      done(error, batch && { ...batch, after: query.after, txns: txnsIn(batch).map(decodeTxn) }),
+    );
+
   /** `path` is that of a topic's messages. */
   #registry(path?: string): StreamRegistry {
     const group = (): Streams =>
       path === undefined ? this.#ofSubtrees : this.#ofTopics.getOrInsertComputed(path, () => new Set());
     return {
       pacer: this.#pacer,
-      shared: path === undefined ? undefined : this.#shared,
+      read: path === undefined ? this.#readSubtree : this.#messages.read,
       count: () => ({ streams: this.#all.size, buffers: this.#ofSubtrees.size + this.#ofTopics.size }),
       add: (stream) => {
         this.#all.add(stream);
@@ -114,11 +118,9 @@ export class ChangeStreams {
     this.#last = txn.header.zxid;
   }
 
-  #publish({ header, body }: Txn): void {
-    const all = writesOf(body, NONE, CARRIERS);
-    if (all.length === 0) return;
-    for (const [path, writes] of Map.groupBy(all, (write) => write.path)) {
-      const selection = selectionOf(header, this.#last, writes);
+  #publish(txn: Txn): void {
+    for (const [path, writes] of messageWrites(txn) ?? []) {
+      const selection = selectionOf(txn.header, this.#last, writes);
       for (const stream of this.#ofTopics.get(path) ?? []) stream.selected(selection);
     }
   }

@@ -21,7 +21,7 @@ export interface StreamFormat<Element> {
   transaction(selection: SelectedWrites): Element;
   /** Whether the tree shows that no transaction after `zxid` concerns the stream. */
   isQuietAfter?(zxid: Long, tree: ZnodeTree): boolean;
-  /** A copy of the subtree, or a later position. A format without it ignores ephemeral znodes too. */
+  /** A copy of the subtree, or a later position. */
   state?(zxid: Long, isCopy: boolean, changes: readonly ZnodeChange[]): Element;
 }
 

@@ -166,6 +166,30 @@ test('a burst for many subscribers comes from one buffer, and leaves the event l
   expect(readBatch).not.toHaveBeenCalled();
 });
 
+test('subscribers of many topics that resume at different positions share a scan of the log', async () => {
+  THRESHOLDS.changeBatchBytes = 100;
+  const { sim, run, node, topicOf, take, values, send } = await start({ ensemble: { commitLogCount: 1 } });
+  const topics = numbered(40).map((i) => topicOf(undefined, `/topics/${i}`));
+  const positions = [];
+  for (const topic of topics) {
+    const messages = topic.subscribe();
+    await send(topic, 'old');
+    positions.push((await take(messages, 1))[0].position);
+    await messages.return();
+  }
+  for (const i of numbered(100)) await run(node.session.set('/unrelated', i));
+  for (const [i, topic] of topics.entries()) await send(topic, `${i}a`, `${i}b`);
+  const readBatch = vi.spyOn(sim.replicaOf(node.id)!, 'readBatch');
+  await values(topics[0].subscribe({ since: positions[0] }), 2);
+  const alone = readBatch.mock.calls.length;
+  const resumed = [...topics, ...topics].map((topic, i) => topic.subscribe({ since: positions[i % 40] }));
+  const got = await run(Promise.all(resumed.map(async (one) => [await one.next(), await one.next()])));
+  expect(got.map((two) => two.map(({ value }) => value.value))).toEqual(
+    got.map((_, i) => [`${i % 40}a`, `${i % 40}b`]),
+  );
+  expect(readBatch.mock.calls.length - alone).toBeLessThan(4 * alone);
+});
+
 test('concurrent calls of next get one message each, and each subscriber has its own copy', async () => {
   const { run, node } = await start();
   const topic = new Topic(node.session, PATH, { codec: bytes });
