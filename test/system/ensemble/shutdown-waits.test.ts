@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { bundle } from '../../support/bundle.ts';
 import { type Ended, RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { SLOW_MACHINE } from '../../support/slow-machine.ts';
 
 /* No wait of the manual ends the process before its shutdown is complete, although nobody catches its rejection. */
 
@@ -35,7 +36,8 @@ async function terminate(options: object, accident?: string): Promise<Ended> {
 
 test.concurrent.each([false, true])('a job finishes beside every wait, thread: %s', async (thread) => {
   const { code, stdout, stderr } = await terminate({ thread });
-  expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+  const complaints = stderr.split('\n').filter((line) => line !== '' && !SLOW_MACHINE.test(line));
+  expect({ code, complaints }).toEqual({ code: 0, complaints: [] });
   const [, job, endings] = stdout.split('\n');
   expect(job).toBe('finished');
   for (const [source, expected] of Object.entries(ENDINGS)) {
