@@ -151,6 +151,7 @@ const UNREADABLE_TIMEOUT = 5 * 60_000;
 
 /** What the event `deadLetter` says after `setAside()` without a reason. */
 const SET_ASIDE = 'the consumer set it aside';
+const SET_ASIDE_BY_ID = 'it was set aside by its id';
 
 /** The znodes of locks and of other queues are sequential. Any other child is a recipe below this one. */
 const SEQUENTIAL = /\d{10}$/;
@@ -396,7 +397,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /** Dead-letters an element that no consumer holds, with its attempts and last error. `id` is as for {@link runNow}. */
   setAside(id: string, options?: WriteOptions): Promise<Intervention> {
-    const report: Parameters<typeof setElementAside>[3] = (names, { attempts, error = SET_ASIDE }) =>
+    const report: Parameters<typeof setElementAside>[3] = (names, { attempts, error = SET_ASIDE_BY_ID }) =>
       this.emit('deadLetter', { ...names, attempts, error });
     return this.#writeById((context, _, signal) => setElementAside(context, id, signal, report), id, options);
   }

@@ -88,7 +88,7 @@ export class Topic<T, Input = T> {
   }
 
   /**
-   * Sends a message exactly once, after the earlier ones of this session, and resolves when it is committed. Concurrent
+   * Sends a message exactly once, after this session's earlier calls of `publish`, and resolves when it is committed. Concurrent
    * calls share a transaction. If the session ends before the reply, the call rejects with the outcome `unknown`.
    */
   async publish(value: Input, options?: WriteOptions): Promise<void> {
@@ -97,8 +97,9 @@ export class Topic<T, Input = T> {
   }
 
   /**
-   * The messages that are published after this call, or after `since`. Leaving the loop, the option `signal` or stopping
-   * the node ends the subscription. Throws UNIMPLEMENTED unless the topic has the session of a replica in this process.
+   * The messages that are published after this call, or after `since`. Leaving the loop, the option `signal`, closing
+   * the session or stopping the node ends the subscription. Throws UNIMPLEMENTED unless the topic has `node.session` or a
+   * session of `node.openSession`.
    *
    * The loop throws EXPIRED_HISTORY if this replica's log lacks the transactions that come next. It throws
    * MARSHALLING_ERROR for a message that the codec rejects, and another loop can then continue after that message.
@@ -108,7 +109,11 @@ export class Topic<T, Input = T> {
     const { since, signal } = checkOptions(USAGES.subscribe, options, topic);
     const { readMessages, closing } = internalsOf(source);
     if (readMessages === undefined)
-      throw errorAt('UNIMPLEMENTED', topic, 'subscribing needs a replica in this process: give the topic node.session');
+      throw errorAt(
+        'UNIMPLEMENTED',
+        topic,
+        'subscribing needs a replica in this process: give the topic node.session, or a session of node.openSession() without keepSession',
+      );
     const query = { topic, since: since ?? undefined, signals: [signal || undefined, closing] };
     return new Subscription(readMessages, query, octetsDecoder(this.#codec));
   }

@@ -18,7 +18,7 @@ const ENDLESS: Readonly<Record<string, RegExp>> = {
   'docs/guides/sessions.md#watch-for-changes': /^created \/config$/m,
   'docs/guides/recipes/partitioner.md#partitioner': /(?:^working on orders-\d[\s\S]*){4}/m,
   'docs/guides/recipes/partitioner.md#find-the-owner-of-an-item': /(?:^true$[\s\S]*){2}/m,
-  'docs/guides/recipes/topics.md#build-rooms-over-websockets': /^got hello with 1 present$/m,
+  'docs/guides/recipes/topics.md#build-rooms-over-websockets': /^got a position .*\ngot hello with 1 present$/m,
   'docs/guides/recipes/schedules.md#schedule': /^report for \d{4}-/m,
   'docs/zookeeper/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': /^created \/config/m,
 };

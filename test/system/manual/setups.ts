@@ -104,8 +104,10 @@ function enterRoom(ports: Ports): void {
   const socket = new WebSocket(`ws://${host}:${ports[8080]}/?room=lobby&user=guest`);
   socket.onopen = () => socket.send('hello');
   socket.onclose = () => setTimeout(enterRoom, 20, ports);
-  socket.onmessage = ({ data }) =>
-    console.log(`got ${JSON.parse(data).value} with ${node.tree.getChildren('/present/lobby')?.length} present`);
+  socket.onmessage = ({ data }) => {
+    const { value = 'a position' } = JSON.parse(data);
+    console.log(`got ${value} with ${node.tree.getChildren('/present/lobby')?.length} present`);
+  };
 }
 
 /** By section of the manual. */
