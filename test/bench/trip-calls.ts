@@ -1,4 +1,5 @@
 import type { Session } from 'zab-ensemble';
+import * as recipes from 'zab-ensemble/recipes';
 import {
   Barrier,
   CountdownLatch,
@@ -13,7 +14,6 @@ import {
   Semaphore,
   SharedMap,
   SharedValue,
-  Topic,
   text,
 } from 'zab-ensemble/recipes';
 
@@ -162,7 +162,8 @@ const valueCalls: Record<string, Prepare> = {
       new Barrier(session, `/barriers/${now()}`).set(),
 };
 
-const topicIn = (session: Session): Topic<string> => new Topic(session, '/topic', { codec: text });
+/** An earlier release, which `--against` loads, has no Topic to import by name. */
+const topicIn = (session: Session) => new recipes.Topic(session, '/topic', { codec: text });
 
 const topicCalls: Record<string, Prepare> = {
   'topic.publish':

@@ -1,13 +1,16 @@
-import { json, SharedMap, Topic } from 'zab-ensemble/recipes';
+import * as recipes from 'zab-ensemble/recipes';
 import { BOTH, type Case, REPLICAS, SESSIONS, timed } from './case.ts';
 import { Arrivals, all, document, fill } from './shapes.ts';
 import type { Stage } from './stage.ts';
+
+// An earlier release, which `--against` loads, has no Topic to import by name.
+const { json, SharedMap, Topic } = recipes;
 
 const topicOf = ({ session, path }: Stage, name: unknown = '') =>
   new Topic(session, `${path}/topic${name}`, { codec: json() });
 
 /** Tells of each message in the background. */
-function listen(stage: Stage, topic: Topic<unknown>, arrivals?: Arrivals): void {
+function listen(stage: Stage, topic: recipes.Topic<unknown>, arrivals?: Arrivals): void {
   const loop = async (): Promise<void> => {
     for await (const _ of topic.subscribe({ signal: stage.signal })) arrivals?.arrive();
   };
