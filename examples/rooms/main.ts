@@ -8,6 +8,7 @@ import { freePortRanges } from '../support/ports.ts';
 import { Child, until } from '../support/processes.ts';
 import { RoomClient } from './client.ts';
 import type { Handlers } from './process.ts';
+import { SHARDS } from './rooms.ts';
 
 /* Three processes serve rooms, in which users keep talking while the leader is stopped with SIGSTOP. */
 
@@ -26,11 +27,17 @@ const snapshots = async (): Promise<number> => (await statuses()).reduce((sum, o
 const rooms = Array.from({ length: 12 }, (_, i) => `room${i}`);
 await Promise.all(rooms.map((room) => instances[0].call('create', room)));
 const users = rooms.map((room) => new RoomClient(addresses, room, 'speaker'));
-const share = (address: string): number => users.filter(({ owner }) => owner === address).length;
 await until('two followers', async () => (await countRole('following')) === 2);
-await until('rooms on every instance', async () => addresses.every(share) && users.every(({ owner }) => owner));
 // A room that moves closes its sockets, and this example does not send the lines in them again.
-await sleep(5000);
+await until('an even division of the shards', async () => {
+  const counts = (await statuses()).map(({ shards }) => shards);
+  return counts.reduce((sum, count) => sum + count) === SHARDS.length && Math.max(...counts) - Math.min(...counts) <= 1;
+});
+for (const [i, room] of rooms.entries())
+  await until(`the user of ${room}`, async () => {
+    const owners = await Promise.all(instances.map((instance) => instance.call('ownerOf', room)));
+    return owners.every((owner) => owner && owner === users[i].owner);
+  });
 
 const said: string[] = [];
 const talking = setInterval(() => {

@@ -14,8 +14,10 @@ const handlers = {
     return server.address;
   },
   create: (room: string): Promise<void> => server.rooms.create(room, `About ${room}`),
-  status: (): { role: string; snapshotsSent: number } => ({
+  ownerOf: (room: string): string | undefined => server.rooms.ownerOf(room),
+  status: (): { role: string; shards: number; snapshotsSent: number } => ({
     role: node.role,
+    shards: server.rooms.shards(),
     snapshotsSent: node.metrics().snapshotsSent,
   }),
 };

@@ -33,13 +33,15 @@ export interface Rooms {
   create(room: string, title: string): Promise<void>;
   /** The address of the instance that serves a room now, if any does. */
   ownerOf(room: string): string | undefined;
+  /** The number of shards that this instance serves. */
+  shards(): number;
   /** Resolves when the guest has left, or must go to another instance. Rejects with TIMEOUT if there is no such room. */
   serve(guest: Guest): Promise<void>;
   /** Resolves to false if the room is not served here. */
   say(room: string, line: Line): Promise<boolean>;
 }
 
-const SHARDS = Array.from({ length: 16 }, (_, i) => `shard-${i}`);
+export const SHARDS = Array.from({ length: 16 }, (_, i) => `shard-${i}`);
 const shardOf = (room: string): string => SHARDS[crc32(room) % SHARDS.length];
 
 /** `address` tells clients how to reach this instance. A room's name must be fit for a path. */
@@ -87,6 +89,7 @@ export async function openRooms(node: EnsembleNode, address: string): Promise<Ro
   return {
     create: (room, title) => titles.set(room, title, { timeout: 10_000 }),
     ownerOf: (room) => shards.ownerOf(shardOf(room)),
+    shards: () => terms.size,
     serve,
     async say(room, line) {
       const fence = terms.get(shardOf(room));
